@@ -23,11 +23,10 @@ function withEarlierColumns(
   section: string,
   columns: Columns,
 ): Columns {
-  // Structured output has every `deprecated` column. So that mark keeps a column there that is now hidden by default
-  // (`extra`).
+  // Structured output has every `deprecated` column. So that mark keeps a column there that is now hidden by default.
   const current = Object.entries(columns).map(([name, column]): [string, Column] => [
     name,
-    column.extra === true && formerDefaultColumns?.[section]?.includes(name) ? { ...column, deprecated: true } : column,
+    column.isOnlyOnRequest === true && formerDefaultColumns?.[section]?.includes(name) ? { ...column, deprecated: true } : column,
   ]);
   // A key is a column's name plus its unit, such as `disk_bytes`. An alias takes its value `from` the current column.
   const aliases = Object.entries(renamedKeys?.[section] ?? {}).flatMap(([oldKey, currentKey]) =>

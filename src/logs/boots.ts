@@ -38,7 +38,7 @@ export function describeBoot(
     previousEnd,
     lastSeen: newestBeforeBoot?.last,
     askedBy: request && toGroup(request),
-    lastLines: lastMinutes?.lines.map((line) => ({ ...toGroup(line), isOld: lastMinutes.isOld(line) })) ?? [],
+    lastLines: lastMinutes?.lines.map((line) => ({ ...toGroup(line), isNothingNew: lastMinutes.isNothingNew(line) })) ?? [],
     wasQuiet: lastMinutes?.isQuiet === true && hadNoShutdown,
     kernels: previous && kernelChange(previous, session),
   };

@@ -56,7 +56,7 @@ function mergeSiblings(siblings: NonEmptyCandidates): Candidate {
     count: countLines(groups),
     last: groups.reduce((time, { last }) => Math.max(time, last), 0),
     episodes: episodesOf(groups.flatMap(({ episodes }) => episodes)),
-    isOld: groups.every(({ isOld }) => isOld),
+    isNothingNew: groups.every(({ isNothingNew }) => isNothingNew),
     vmids: [...new Set(groups.flatMap(({ vmids }) => vmids))],
     alike: [...new Set(groups.flatMap(subjectsOf))].filter((name) => !subjectsOf(first.group).includes(name)),
   };

@@ -129,7 +129,7 @@ function kindOf(symptom: Symptom): (typeof KINDS)[number] {
 
 /** Whether the lines are logged all the time. They then precede every incident, and explain none. */
 function isChronic(lines: LineGroup | undefined): boolean {
-  return lines?.isOld === true || faultTypeOf(lines)?.course === 'background';
+  return lines?.isNothingNew === true || faultTypeOf(lines)?.course === 'background';
 }
 
 /** Whether these lines, logged just before a node went down, can be the reason. */

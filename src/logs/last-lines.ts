@@ -17,7 +17,7 @@ interface Ending {
   /** The last line outside a call trace, and the most relevant ones before it. Oldest first. */
   readonly lines: readonly Bucket[];
   /** Whether such a line came long before the end too. */
-  isOld(line: Bucket): boolean;
+  isNothingNew(line: Bucket): boolean;
   /** True if the session's last minutes were read, and had only the usual lines. */
   readonly isQuiet: boolean;
 }
@@ -60,7 +60,7 @@ export function examineSessionEnd(session: BootSession, next: BootSession): Endi
   const wereLastMinutesRead = wasReadFromBoot || session.all.some(({ first }) => end - first >= RECENT_SECONDS);
   return {
     lines: pickDistinct(mostRelevantFirst),
-    isOld: (line) => line.template.fault === undefined && !history.beganInLastHour(line),
+    isNothingNew: (line) => line.template.fault === undefined && !history.beganInLastHour(line),
     isQuiet: wereLastMinutesRead && wereQuiet(lastMinutes, history),
   };
 }

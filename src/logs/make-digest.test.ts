@@ -366,7 +366,7 @@ describe('boots', () => {
     const failed = 'systemd[1]: Failed to mount srv.mount - /srv.';
     expect(digest(...boot(1_900, failed)).unusual).toHaveLength(1);
     expect(digest(...boot(2 * DAY + 900, failed), ...boot(1_900, failed)).unusual).toMatchObject([
-      { level: 'error', isOld: true },
+      { level: 'error', isNothingNew: true },
     ]);
   });
 

@@ -92,7 +92,9 @@ function selectLines(buckets: readonly Bucket[], sessions: readonly BootSession[
 
   const alsoAtPreviousBoot = new Set(classified.flatMap(({ repeated }) => repeated));
   const unexplained = withoutBootNoise.filter((bucket) => !causedByPlannedWork.has(bucket) && !bucket.isProvoked);
-  const notable = findUnusualLines(unexplained, scope).map((line) => (alsoAtPreviousBoot.has(line.bucket) ? asOld(line) : line));
+  const notable = findUnusualLines(unexplained, scope).map((line) =>
+    alsoAtPreviousBoot.has(line.bucket) ? asNothingNew(line) : line,
+  );
 
   // Complaints that a boot or planned work may explain are shown only as information.
   const excusableBuckets = [
@@ -112,8 +114,8 @@ function inJournalOrder(a: Bucket, b: Bucket): number {
   return a.place - b.place;
 }
 
-function asOld(candidate: Candidate): Candidate {
-  return { ...candidate, group: { ...candidate.group, isOld: true } };
+function asNothingNew(candidate: Candidate): Candidate {
+  return { ...candidate, group: { ...candidate.group, isNothingNew: true } };
 }
 
 /**

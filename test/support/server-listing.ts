@@ -74,7 +74,7 @@ export function listingOf(given: GivenListing, now: number): ServerListing {
   const backupTargets = [{ place: listed, listed, mirrors: mirror === undefined ? [] : [second] }];
   const hostNames = new Map([['pbs', 'pbs']]);
   return listingWith(
-    { joined, backupTargets, unjoined: new Map(), seesCopyJobs: true, gaps: NO_GAPS, known, hostNames },
+    { joined, backupTargets, sitesOfUnjoinedStorages: new Map(), seesCopyJobs: true, gaps: NO_GAPS, known, hostNames },
     snapshots,
   );
 }

@@ -156,7 +156,7 @@ function decideAdmission(
   if (claim.signal.aborted) return cancelledError();
   const lost = recorded.filter(isLost);
   const hasSlotLeft = lost.length < SLOTS;
-  const isCleared = lost.every(({ name }) => clearance.despite.includes(name));
+  const isCleared = lost.every(({ name }) => clearance.lostRequestNames.includes(name));
   const isAllowed = blocking.isBounded ? hasSlotLeft || isCleared : hasSlotLeft && isCleared;
   if (!isAllowed) return new ClearanceExpired();
   // The request waits if it would be the second unbounded one, or if no slot is free.

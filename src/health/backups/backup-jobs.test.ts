@@ -92,7 +92,7 @@ test.each([
 });
 
 test('without any job, the guests that a script dumps to a directory are not among the faults', () => {
-  const run = { task: task('vzdump'), time: NOW - DAY, ok: true, why: undefined, storage: undefined, isOutside: true };
+  const run = { task: task('vzdump'), time: NOW - DAY, ok: true, why: undefined, storage: undefined, isOutsideStorages: true };
   const backups = {
     backups: [],
     places: [],

@@ -120,12 +120,12 @@ export function wholeBudget(guests: readonly Guest[]): Budget {
 }
 
 /**
- * Sorts guests: first VMs that didn't answer their node's status daemon (`isGuessed`), then guests in use, then those under
+ * Sorts guests: first VMs that didn't answer their node's status daemon, then guests in use, then those under
  * HA, then the largest.
  */
 export function byRisk(a: Guest, b: Guest): number {
   return (
-    Number(b.isGuessed ?? false) - Number(a.isGuessed ?? false) ||
+    Number(b.isQemuSilent ?? false) - Number(a.isQemuSilent ?? false) ||
     Number(isActive(b)) - Number(isActive(a)) ||
     Number(isManaged(b.haState)) - Number(isManaged(a.haState)) ||
     (b.maxDisk ?? 0) - (a.maxDisk ?? 0) ||

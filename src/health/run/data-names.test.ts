@@ -9,13 +9,13 @@ const gap = (part: Partial<CheckGap>): CheckGap => ({
   why: '',
   preventsCheck: false,
   what: 'disks',
-  isUnread: false,
+  isWhollyMissing: false,
   ...part,
 });
 const datastore = (name: string, server = 'a') => [{ server, datastore: name }];
 
 test.each<[Partial<CheckGap>[], string[]]>([
-  [[{ isUnread: true, nodes: ['n1'] }], ['disks']],
+  [[{ isWhollyMissing: true, nodes: ['n1'] }], ['disks']],
   [[{ nodes: ['n1'] }, { nodes: ['n2', 'n1'] }], ['disks (n1, n2)']],
   [[{ nodes: ['n1'], places: [{ node: 'n1', storage: 'nas' }] }], ['disks (nas)']],
   [[{ missingPrivilege: { privilege: 'VM.Audit', path: '/vms/200' } }], ['disks (guest 200)']],

@@ -3,7 +3,7 @@
  *
  * A *gap* is one piece of missing data, and `gap.what` names its kind. The wording depends on how much of that kind is missing:
  *
- *     certificates                none were read (`isUnread`)
+ *     certificates                none were read (`isWhollyMissing`)
  *     certificates (pve2, pve3)   those of these nodes are missing
  *     some certificates           a part is missing, but the gaps don't say where
  */
@@ -52,7 +52,7 @@ function datastoresText(gaps: readonly CheckGap[]): string {
 
 /** Adds where the data is missing, unless none of it was read: `certificates (pve2)` or `some certificates`. */
 function withPlaces(what: string, gaps: readonly CheckGap[]): string {
-  if (gaps.every(({ isUnread }) => isUnread)) return what;
+  if (gaps.every(({ isWhollyMissing }) => isWhollyMissing)) return what;
   const places = gaps.map(placeNamesOf);
   const isAnyPlaceUnknown = places.some((names) => names.length === 0);
   if (isAnyPlaceUnknown) return namePartOf(what);

@@ -44,7 +44,7 @@ export type ReportEvidence = Pick<
   'factValues' | 'protections' | 'watches' | 'hiddenOptionalData' | 'logged' | 'blindSpots' | 'resets'
 > & {
   /** What was seen besides the findings, such as the numbers of backups. */
-  readonly inSight: InSight;
+  readonly objectsSeen: InSight;
   readonly gaps: SortedGaps;
   /** The failed reads of optional data, which leave a finding's name or severity in doubt. */
   readonly optionalDataGaps: readonly CheckGap[];
@@ -61,7 +61,7 @@ export function collectReportEvidence(finishedRun: FinishedRun): ReportEvidence 
     gaps: separateExplainedGaps(checkGaps, [...findings, ...silenced], acceptedSpots, isOtherClustersPlace),
     blindSpots: spots.flatMap((spot) => unreadDataOf({ ...spot, cluster }, options)),
     resets: counterResetsOf(facts, context.now), // Of ZFS's error counters
-    inSight: inSightOf(facts, guests),
+    objectsSeen: inSightOf(facts, guests),
     factValues: collectFactValues(checksRun, { facts, guests }, context), // Which objects were measured
     protections: collectProtections(checksRun, facts, context), // Which firewalls, jobs and the like are off
     watches: [...(facts.journal.data ?? [])].map(([node, logged]) => watchOf(node, logged)),

@@ -129,8 +129,9 @@ export function isOnTopic(checkFinding: CheckFinding, areas: readonly Area[], sc
  * worth that. With `area=storage`, the disks' data stays, as that topic reads SMART anyway.
  */
 export function withoutDisturbingReads(check: Check, areas: readonly Area[] = []): Check {
-  const sparesDisks = !areas.includes('storage');
-  const disturbs = (fact: FactDefinition<unknown>): boolean => queriesAgent(fact) || (sparesDisks && fact.disturbs === 'disks');
+  const mustNotWakeDisks = !areas.includes('storage');
+  const disturbs = (fact: FactDefinition<unknown>): boolean =>
+    queriesAgent(fact) || (mustNotWakeDisks && fact.disturbs === 'disks');
   const uses = check.uses.filter((name) => !disturbs(factDefinitionOf(name)));
   return uses.length === check.uses.length ? check : { ...check, uses };
 }

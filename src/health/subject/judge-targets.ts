@@ -15,7 +15,7 @@ import { unique } from '../../util/collections/unique.ts';
 import { readWriteStops } from './examine-storages.ts';
 
 /** Examines the local storages that the guests would need on these nodes. Returns a new model, with their write stops. */
-export async function judgeTargets(
+export async function modelWithTargetWriteStops(
   call: Call,
   model: Model,
   guests: readonly Guest[],

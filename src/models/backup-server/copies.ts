@@ -21,14 +21,14 @@ import { foundNoDisk, isScheduled, type SyncJob, type TapeJob } from '../../pbs/
 import { groupName } from '../../pbs/snapshots/read-groups.ts';
 import { isUsable, type Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
 import { DAY } from '../../util/time/durations.ts';
-import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
+import { allowedAge, DEFAULT_ALLOWED_AGE_S } from '../../util/time/schedule.ts';
 import { type CopyRoute, type RouteEnd, syncSourceOf, syncTargetOf } from './copy-routes.ts';
 import { filterVerdicts } from './group-filter.ts';
 import { isKnownAt, type ListedServer } from './read-servers.ts';
 import { groupKey, type ServerGroup, type Survey } from './read-survey.ts';
 
 /** Eight days: the time that a job of unknown schedule is given, which is also enough for a weekly one. */
-const WEEKLY_ALLOWANCE = UNKNOWN_SCHEDULE;
+const WEEKLY_ALLOWANCE = DEFAULT_ALLOWED_AGE_S;
 
 /** The copy of a group that one sync job has made, or should have made. */
 export interface SyncedCopy {

@@ -1,6 +1,6 @@
 /** Works out from a group's past backups when the next one is overdue. The backup server doesn't know its clients' schedules. */
 import { DAY, HOUR } from '../../util/time/durations.ts';
-import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
+import { DEFAULT_ALLOWED_AGE_S } from '../../util/time/schedule.ts';
 
 /** It takes this many backups, spread over more than this time, to show a schedule. */
 export const MIN_REGULAR_HISTORY = { backups: 3, span: 1.5 * DAY };
@@ -24,11 +24,11 @@ export interface Rhythm {
 export function rhythmOf(times: readonly number[], utcOffset: number): Rhythm {
   const [newest = 0] = times;
   // Further back than a week, pruning has widened the pauses.
-  const recent = times.filter((time, index) => index < 2 || time >= newest - UNKNOWN_SCHEDULE);
+  const recent = times.filter((time, index) => index < 2 || time >= newest - DEFAULT_ALLOWED_AGE_S);
   const interval = longestInterval(recent);
   const usualMaxAge = interval * PAUSES_ALLOWED + SLOW_RUN;
   const isRegular = times.length >= MIN_REGULAR_HISTORY.backups && newest - (times.at(-1) ?? 0) > MIN_REGULAR_HISTORY.span;
-  if (!isRegular) return { interval: undefined, allowedAge: Math.max(usualMaxAge, UNKNOWN_SCHEDULE) };
+  if (!isRegular) return { interval: undefined, allowedAge: Math.max(usualMaxAge, DEFAULT_ALLOWED_AGE_S) };
   if (interval < WEEKEND && maySkipWeekends(recent, utcOffset)) return { interval, allowedAge: usualMaxAge + WEEKEND };
   return { interval, allowedAge: usualMaxAge };
 }

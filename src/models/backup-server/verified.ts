@@ -5,7 +5,7 @@ import type { Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
 import type { Verification } from '../../pbs/snapshots/verification.ts';
 import { areKnownToDiffer } from '../../util/known-to-differ.ts';
 import { DAY } from '../../util/time/durations.ts';
-import { longestPause, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
+import { DEFAULT_ALLOWED_AGE_S, longestPause } from '../../util/time/schedule.ts';
 import type { RouteEnd, ServerPlace } from './copy-routes.ts';
 
 /**
@@ -101,7 +101,7 @@ export function judgeVerification(
 
 /** Whether the job has yet to reach a backup from this time, and can be expected to. */
 function isStillToRun({ last, nextRun = Number.POSITIVE_INFINITY }: VerifyJob, time: number, now: number): boolean {
-  const lastRunAt = last?.start ?? now - UNKNOWN_SCHEDULE;
+  const lastRunAt = last?.start ?? now - DEFAULT_ALLOWED_AGE_S;
   // Half a day is allowed, because a backup that started shortly before the job's last run may not have been finished by
   // then.
   const isNewerThanLastRun = time > lastRunAt - DAY / 2;

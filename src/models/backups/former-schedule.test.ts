@@ -38,12 +38,12 @@ test.each<[string, number[], boolean, boolean]>([
   ['to a directory, last week', [6], true, true],
   ['to a directory, nightly until five days ago', [5, 6, 7], true, false],
   ['to a storage that no longer has it', [1], false, false],
-])('a guest that a script saved %s', (_, days, isOutside, isRecent) => {
-  const run = { task: task('vzdump'), ok: true, why: undefined, storage: undefined, isOutside };
+])('a guest that a script saved %s', (_, days, isOutsideStorages, isRecent) => {
+  const run = { task: task('vzdump'), ok: true, why: undefined, storage: undefined, isOutsideStorages };
   const runs = new Map([[100, days.map((ago) => ({ ...run, time: NOW - ago * D - H }))]]);
   const coverage = judge({ jobs: [], runs, everywhere: { backups: [], places: [place('nas')] } });
   expect(coverage).toMatchObject({ isRecent, restorable: isRecent ? 'unseen' : 'none' });
-  expect(coverage.vanished !== undefined).toBe(!isOutside);
+  expect(coverage.vanished !== undefined).toBe(!isOutsideStorages);
 });
 
 test.each<[string, Partial<BackupJob>, number[], number]>([

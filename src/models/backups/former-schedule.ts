@@ -18,14 +18,14 @@ import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
-import { allowedAge, fitsSchedule, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
+import { allowedAge, DEFAULT_ALLOWED_AGE_S, fitsSchedule } from '../../util/time/schedule.ts';
 import { rhythmOf } from '../backup-server/rhythm.ts';
 import type { BackupCopy } from './copy.ts';
 import type { GuestRun } from './history/history.ts';
 import { findDisabledJobs } from './near-miss.ts';
 
 /** Eight days: a script that nothing is known about may run only weekly. */
-const MAX_GUESSED_AGE = UNKNOWN_SCHEDULE;
+const MAX_GUESSED_AGE = DEFAULT_ALLOWED_AGE_S;
 
 /** The lowest limit, even for hourly backups, so that disabling a job for a day's maintenance raises no alarm. */
 export const MIN_AGE_WITHOUT_JOB = 36 * HOUR;
@@ -161,7 +161,7 @@ export function showsSchedule(times: readonly number[]): boolean {
 export function recentDump(runs: readonly GuestRun[], now: number): GuestRun | undefined {
   const successes = runs.filter(({ ok }) => ok);
   const [last] = successes;
-  if (last?.isOutside !== true) return undefined;
+  if (last?.isOutsideStorages !== true) return undefined;
   const limit = clampGuess(maxAgeByRhythm(successes.map(({ time }) => time)) ?? MAX_GUESSED_AGE);
   return now - last.time <= limit ? last : undefined;
 }

@@ -35,8 +35,7 @@ export async function backupGapsForGuest(
 
   const guestStorages = new Set([...targets, ...copies].map(({ storage }) => storage));
   // `serverGaps.why` explains why some storages weren't matched to a backup server. Drop it unless the guest uses one of them.
-  const unmatchedStorages = listing?.unjoined;
-  const usesUnmatchedStorage = [...guestStorages].some((storage) => unmatchedStorages?.has(storage));
+  const usesUnmatchedStorage = [...guestStorages].some((storage) => listing?.sitesOfUnjoinedStorages.has(storage));
   const relevantServerGaps = usesUnmatchedStorage ? serverGaps : { ...serverGaps, why: undefined };
   const allGaps = mergeGaps(...searchGaps, relevantServerGaps, detailGaps);
   return keepProblems(allGaps, (problem) => concernsGuest(problem, guest.node, guestStorages));

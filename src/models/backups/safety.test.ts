@@ -49,7 +49,7 @@ test.each([
   const where = datastore === undefined ? { server: 'pbs' } : { server: 'pbs', datastore };
   const change = {
     joined: [],
-    unjoined: new Map([['store', siteAt({ server: 'pbs', datastore: 'main' })]]),
+    sitesOfUnjoinedStorages: new Map([['store', siteAt({ server: 'pbs', datastore: 'main' })]]),
     gaps: { ...NO_GAPS, problems: [{ where, kind, message: 'no answer' }] },
   };
   expect(judged({ home: [] }, change, [backup(H, { storage: 'store', source: 'dry-run' })]).state).toBe(state);
@@ -130,7 +130,7 @@ test("another owner's backup is no second copy of the guest's own, nor the other
 });
 
 test('a storage that no server lists is a second copy only if it is on another datastore', () => {
-  const on = (site: string) => judged({}, { unjoined: new Map([['nas', site]]) }, [backup(D)]).safety?.hasSecond;
+  const on = (site: string) => judged({}, { sitesOfUnjoinedStorages: new Map([['nas', site]]) }, [backup(D)]).safety?.hasSecond;
   expect([on(siteAt({ server: 'pbs', datastore: 'main' })), on(siteAt({ server: 'pbs', datastore: 'other' }))]).toEqual([
     'unseen',
     'yes',

@@ -41,8 +41,7 @@ function whyServerUnread(
   listing: ServerListing | undefined,
   definitions: readonly StorageDefinition[],
 ): BackupCopy['server'] {
-  // `unjoined` has the site (server and datastore) of each storage that its backup server hasn't listed.
-  const site = listing?.unjoined.get(storage);
+  const site = listing?.sitesOfUnjoinedStorages.get(storage);
   if (site !== undefined)
     return listing?.gaps.problems.some((problem) => leavesSiteUnread(problem, site)) ? 'silent' : 'not-asked';
   const isOnServer = definitions.some((definition) => definition.storage === storage && definition.plugin === 'pbs');

@@ -31,6 +31,6 @@ export function findVanishedRun(
   const isThereOrReplaced = copies.some(
     (copy) => copy.time === undefined || copy.time >= run.time - MINUTE || runThatMade(copy, runs) === run,
   );
-  if (isThereOrReplaced || run.isOutside === true) return undefined;
+  if (isThereOrReplaced || run.isOutsideStorages === true) return undefined;
   return wouldBeListed(run) ? run : undefined;
 }

@@ -127,8 +127,8 @@ describe('one cause on several nodes', () => {
   const on = (node: string, ...rows: Row[]) => logged(...rows).map((one) => ({ ...one, node }));
   const away = repeated(30, 9_000, 100, () => OFFLINE);
   const backup = (ago: number, reason: string) => event(ago, 'task', 'error', { node: 'n2', name: 'backup failed', reason });
-  const hang = (vmid: number, isOnlyNeeded = true) =>
-    event(7_000, 'guest', 'error', { vmid, outage: 'hung', storages: [{ storage: 'nas', shared: true, isOnlyNeeded }] });
+  const hang = (vmid: number, isMerelyUsed = true) =>
+    event(7_000, 'guest', 'error', { vmid, outage: 'hung', storages: [{ storage: 'nas', shared: true, isMerelyUsed }] });
 
   test('a shared storage that is away is one row, with the backup that it fails', () => {
     expect(rowsOf([...on('n1', ...away), ...on('n2', ...away), backup(7_000, "storage 'nas' is not online")])).toMatchObject([
@@ -168,7 +168,7 @@ describe('one cause on several nodes', () => {
 
   test("a complaint of corosync that is days old doesn't take in a new one", () => {
     const line = 'corosync[5]: [KNET  ] link: host: 3 link: 0 is down';
-    const old = on('n1', [900, line]).map((one) => ({ ...one, lines: one.lines && { ...one.lines, isOld: true } }));
+    const old = on('n1', [900, line]).map((one) => ({ ...one, lines: one.lines && { ...one.lines, isNothingNew: true } }));
     expect(rowsOf([...old, ...on('n2', [890, line])])).toHaveLength(2);
   });
 

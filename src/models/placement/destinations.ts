@@ -27,7 +27,7 @@ export function bestDestination(assessment: MoveOptions, hosts: readonly Host[],
   if (isSingleNode) return { host: undefined, obstacles: [] };
   let best: Destination = { host: undefined, obstacles: [NO_NODE] };
   for (const host of hosts) {
-    const obstacles = assessment.at(host);
+    const obstacles = assessment.obstaclesOn(host);
     if (best.host === undefined || rankOf(obstacles, way) < rankOf(best.obstacles, way)) best = { host, obstacles };
     if (verdictOf(obstacles, way) === 'yes') break;
   }
@@ -87,7 +87,7 @@ function riskOfChoice(first: FailingChoice, failing: readonly FailingChoice[], w
 }
 
 /** Of the nodes that HA chooses from, returns those on which the guest would fail, and the worst of the others. */
-function judgeHaChoices({ model, move, at: obstaclesOn }: MoveOptions, way: Way) {
+function judgeHaChoices({ model, move, obstaclesOn }: MoveOptions, way: Way) {
   const failing: FailingChoice[] = [];
   let worstViable: Destination | undefined;
   const otherChoices = move?.options?.filter((option) => option !== move.node) ?? [];

@@ -139,7 +139,7 @@ function whyEveryMigrationFails(cluster: ClusterWithoutNode, guest: Guest, haSta
   const way = guest.type === 'qemu' && haState !== 'relocate' ? 'live' : 'offline';
   // A running migration locks the guest itself, and that lock is no obstacle.
   const unlockedGuest = guest.lock === 'migrate' ? { ...guest, lock: undefined } : guest;
-  const { general: obstaclesOnEveryTarget } = moveOptions(cluster, unlockedGuest, 'migration');
+  const { obstaclesOnEveryTarget } = moveOptions(cluster, unlockedGuest, 'migration');
   // An obstacle has a verdict for each way to migrate. `no` means that it rules that way out.
   const blockers = obstaclesOnEveryTarget.filter((obstacle) => obstacle[way] === 'no');
   return detailsOf(blockers) || undefined;

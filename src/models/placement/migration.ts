@@ -64,13 +64,13 @@ export function effectOf({ what, live, offline, recovery }: Obstacle): (typeof E
 export function judgeMigration(model: Model, guest: Guest): Migration {
   const options = moveOptions(clusterWithout(model, guest.node), guest, 'migration');
   const { parsed } = options;
-  const general = waiveStartIfStopped(guest, options.general);
+  const obstaclesOnEveryTarget = waiveStartIfStopped(guest, options.obstaclesOnEveryTarget);
   const targets = [...model.hosts.values()]
     .filter(({ node }) => node !== guest.node)
     .map((host): TargetNode => {
-      const onHost = host.status === 'online' ? options.at(host) : [offlineNodeObstacle(host)];
+      const onHost = host.status === 'online' ? options.obstaclesOn(host) : [offlineNodeObstacle(host)];
       const obstacles = waiveStartIfStopped(guest, onHost).toSorted((a, b) => severity(b) - severity(a));
-      const allObstacles = [...general, ...obstacles];
+      const allObstacles = [...obstaclesOnEveryTarget, ...obstacles];
       return {
         host,
         obstacles,
@@ -97,7 +97,7 @@ export function judgeMigration(model: Model, guest: Guest): Migration {
     live: bestVerdict('live'),
     offline: bestVerdict('offline'),
     recovery: ifNodeFails.verdict,
-    obstacles: general.toSorted((a, b) => effectRank(a) - effectRank(b) || byText(a.what, b.what)),
+    obstacles: obstaclesOnEveryTarget.toSorted((a, b) => effectRank(a) - effectRank(b) || byText(a.what, b.what)),
     targets,
     copies: parsed === undefined ? 0 : totalSize(copiedVolumes(parsed)),
     ifNodeFails,
@@ -115,9 +115,11 @@ function waiveStartIfStopped(guest: Guest, obstacles: readonly Obstacle[]): read
 }
 
 /** Names the nodes that a stopped guest can move to, but can't run on. */
-function describeFailingStarts(general: readonly Obstacle[], targets: readonly TargetNode[]): string {
+function describeFailingStarts(obstaclesOnEveryTarget: readonly Obstacle[], targets: readonly TargetNode[]): string {
   const blocksStart = ({ what, recovery }: Obstacle) => START_TOPICS.has(what) && recovery === 'no';
-  const failing = targets.filter(({ offline, obstacles }) => offline === 'yes' && [...general, ...obstacles].some(blocksStart));
+  const failing = targets.filter(
+    ({ offline, obstacles }) => offline === 'yes' && [...obstaclesOnEveryTarget, ...obstacles].some(blocksStart),
+  );
   return failing.length === 0 ? '' : `, but wouldn't work on ${shortList(failing.map(({ host }) => host.node))}`;
 }
 

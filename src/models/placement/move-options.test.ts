@@ -35,7 +35,9 @@ test.each([
 function verdictsOf(guest: SmallGuest, facts: Partial<PlacementFacts> = {}) {
   const model = modelFrom({ guests: { 100: guest } }, facts);
   const cluster = clusterWithout(model, 'n1');
-  const obstacles = model.facts.inventory.guests.flatMap((entry) => moveOptions(cluster, entry, 'migration').general);
+  const obstacles = model.facts.inventory.guests.flatMap(
+    (entry) => moveOptions(cluster, entry, 'migration').obstaclesOnEveryTarget,
+  );
   return {
     live: verdictOf(obstacles, 'live'),
     offline: verdictOf(obstacles, 'offline'),

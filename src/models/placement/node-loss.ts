@@ -40,13 +40,13 @@ export function predictNodeLoss(model: Model, node: string): NodeLoss {
 }
 
 export function predictRecovery(assessment: MoveOptions): Recovery {
-  const { model, guest, move, parsed, general: generalObstacles } = assessment;
+  const { model, guest, move, parsed, obstaclesOnEveryTarget } = assessment;
   // A guest that HA keeps running goes where HA sends it. Any other goes to the node that suits it best.
   const { host, obstacles: targetObstacles } = isHaMove(move)
     ? haDestination(assessment, 'recovery')
     : bestDestination(assessment, otherHosts(model, guest.node), 'recovery');
   // Each obstacle says whether a recovery still works. Those that hinder only a migration are dropped.
-  const obstacles = [...generalObstacles, ...targetObstacles].filter(({ recovery }) => recovery !== 'yes');
+  const obstacles = [...obstaclesOnEveryTarget, ...targetObstacles].filter(({ recovery }) => recovery !== 'yes');
   return {
     guest,
     isHa: model.ha === undefined ? isManaged(guest.haState) : assessment.resource !== undefined,

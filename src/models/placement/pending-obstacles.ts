@@ -11,9 +11,9 @@ import type { MoveVerdicts, Obstacle, Topic } from './verdict.ts';
 
 interface GuestObstacles {
   /** Those that hold for every target. */
-  readonly general: readonly Obstacle[];
+  readonly obstaclesOnEveryTarget: readonly Obstacle[];
   /** The further ones on one node. */
-  at(host: Host): readonly Obstacle[];
+  obstaclesOn(host: Host): readonly Obstacle[];
 }
 
 /**
@@ -43,7 +43,12 @@ export function mergePendingChanges(guest: Guest, before: GuestObstacles, after:
   // In restart mode, a container's volumes are checked before it is stopped.
   const ifGeneralRemoved: Partial<MoveVerdicts> = guest.type === 'lxc' ? { recovery: 'yes' } : ifRemoved;
   return {
-    general: mergeObstacles(before.general, after.general, ifGeneralRemoved, ifAdded),
-    at: (host) => mergeObstacles(before.at(host), after.at(host), ifRemoved, ifAdded),
+    obstaclesOnEveryTarget: mergeObstacles(
+      before.obstaclesOnEveryTarget,
+      after.obstaclesOnEveryTarget,
+      ifGeneralRemoved,
+      ifAdded,
+    ),
+    obstaclesOn: (host) => mergeObstacles(before.obstaclesOn(host), after.obstaclesOn(host), ifRemoved, ifAdded),
   };
 }

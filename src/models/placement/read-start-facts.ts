@@ -1,10 +1,10 @@
 /**
  * Reads what could explain why a stopped guest can't start. `start-obstacles.ts` puts it into words:
  *
- *     fact      what is read                             the reason that it can give
- *     lost      the storages' lists of disks and ISOs    ide2 local:iso/gone.iso does not exist
- *     taken     the running VMs' PCI devices             hostpci0 (01:00) is in use by 101
- *     failure   the log of the last start                its last start failed 24 min ago: …
+ *     fact             what is read                             the reason that it can give
+ *     missingVolumes   the storages' lists of disks and ISOs    ide2 local:iso/gone.iso does not exist
+ *     devicesInUse     the running VMs' PCI devices             hostpci0 (01:00) is in use by 101
+ *     failure          the log of the last start                its last start failed 24 min ago: …
  *
  * A *volume* is a disk or an image on a storage. A *mapping* is a cluster-wide name for a host device, with an entry for each
  * node that has it. Each reader returns its data with its *gaps*: what is missing, and why.
@@ -62,11 +62,11 @@ export async function readStartFacts(
     definitions: definitionsRead,
     missingDisks: readMissingDisks(call, guest, inventory, config),
     missingImages: readMissingImages(call, inventory, listInsertedImages([{ guest, config }])),
-    taken: readOwnDevicesInUse(call, guest, inventory, config),
+    devicesInUse: readOwnDevicesInUse(call, guest, inventory, config),
     caches: readZfsCaches(call, seemsShortOfMemory ? [guest.node] : []),
     causes: failedStart === undefined ? NOT_ASKED : readCauses(call, [failedStart], inventory.guests),
   });
-  const { definitions, missingDisks, missingImages, taken, caches, causes } = data;
+  const { definitions, missingDisks, missingImages, devicesInUse, caches, causes } = data;
   // `gather` has merged the gaps of all reads. Only this read's own gaps show whether the list of storages is complete.
   const areAllStoragesListed = (await definitionsRead).coverage === 'complete';
   // If the log wasn't read or shows no cause, the task's status stands in for it.
@@ -77,10 +77,10 @@ export async function readStartFacts(
       config,
       node,
       zfsCaches: caches,
-      lost: [...missingDisks, ...(missingImages.lostImages.get(guest.vmid) ?? [])],
+      missingVolumes: [...missingDisks, ...(missingImages.lostImages.get(guest.vmid) ?? [])],
       definitions: areAllStoragesListed ? definitions : undefined,
       storages: mergeStorages(inventory, definitions ?? []),
-      taken,
+      devicesInUse,
       failure,
     },
     gaps,

@@ -2,7 +2,7 @@
  * Predicts what HA does with a guest when its node reboots. Under the shutdown policy `migrate`, an HA VM that nothing
  * hinders gets `HA moves it`. One with a USB device passed through without a mapping gets `stop it first`.
  *
- * A guest's `assessment` holds its obstacles: the `general` ones, and those on each other node. An obstacle has a verdict (`yes`,
+ * A guest's `assessment` holds its obstacles: those on every target, and each node's own. An obstacle has a verdict (`yes`,
  * `risky`, `unknown` or `no`) for each *way* to move: live, offline, or by a recovery. The *decisive* ones are the worst for that
  * way.
  */
@@ -24,12 +24,17 @@ export function guestsExceptTemplates({ model, node }: ClusterWithoutNode): read
 /** Predicts what HA does with a guest under this policy. Returns undefined if HA only stops it, or doesn't act on it at all. */
 export function planOfHa(cluster: ClusterWithoutNode, guest: Guest, policy: ShutdownPolicy | undefined): Plan | undefined {
   const assessment = moveOptions(cluster, guest, 'HA evacuation');
-  const { model, move, resource, general, quorum } = assessment;
+  const { model, move, resource, obstaclesOnEveryTarget, quorum } = assessment;
   // `isHaMove` says that HA keeps the guest running, and `move.options` are the nodes that HA's rules allow.
   const isHaUnread = model.ha === undefined && isManaged(guest.haState) && isActive(guest);
   const isPolicyUnread = model.ha !== undefined && isHaMove(move) && !policy;
   if (isHaUnread || isPolicyUnread)
-    return { action: "can't tell", to: undefined, obstacles: general.filter(({ what }) => what === 'HA'), isHaActing: true };
+    return {
+      action: "can't tell",
+      to: undefined,
+      obstacles: obstaclesOnEveryTarget.filter(({ what }) => what === 'HA'),
+      isHaActing: true,
+    };
 
   const isLeftAloneByHa = resource?.state === 'freeze' || resource?.state === 'ignore';
   if (!isHaMove(move) || isLeftAloneByHa) return undefined;
@@ -49,9 +54,9 @@ function recoveryByHa(cluster: ClusterWithoutNode, guest: Guest, to: string | un
 }
 
 function migrationByHa(assessment: MoveOptions): Plan {
-  const { guest, move, general } = assessment;
+  const { guest, move, obstaclesOnEveryTarget } = assessment;
   const way = guest.type === 'qemu' ? 'live' : 'offline';
-  const allObstacles = [...general, ...haDestination(assessment, way).obstacles];
+  const allObstacles = [...obstaclesOnEveryTarget, ...haDestination(assessment, way).obstacles];
   const obstacles = decisiveObstaclesFor(allObstacles, way);
   return {
     ...actionOfHa(verdictForPlan(obstacles, way), 'HA moves it', move?.node),

@@ -3,7 +3,7 @@
  * `shut down`. If HA would send the guest back after a migration by hand, it advises another node, else `maintenance mode`, or
  * `shut down` if HA would get stuck in that mode.
  *
- * A guest's `assessment` holds its obstacles: the `general` ones, and those on each other node. An obstacle has a verdict (`yes`,
+ * A guest's `assessment` holds its obstacles: those on every target, and each node's own. An obstacle has a verdict (`yes`,
  * `risky`, `unknown` or `no`) for each *way* to move: live, offline, or by a recovery. The *decisive* ones are the worst for that
  * way.
  */
@@ -136,7 +136,7 @@ interface JudgedMigration extends Pick<Plan, 'to' | 'obstacles'> {
 /** Judges a migration to the best of these nodes. */
 function judgeMigration(assessment: MoveOptions, hosts: readonly Host[], way: Way): JudgedMigration {
   const { host, obstacles } = bestDestination(assessment, hosts, way);
-  const decisiveObstacles = decisiveObstaclesFor([...assessment.general, ...obstacles], way);
+  const decisiveObstacles = decisiveObstaclesFor([...assessment.obstaclesOnEveryTarget, ...obstacles], way);
   return {
     to: host?.node,
     obstacles: unique([...decisiveObstacles, ...firstSyncWarnings(obstacles)]),

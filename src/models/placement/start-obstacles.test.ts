@@ -17,10 +17,10 @@ const facts: StartFacts = {
   guest,
   node: inventory.nodes[0],
   config: own,
-  lost: [],
+  missingVolumes: [],
   definitions: parseStorageDefinitions([{ storage: 'nas', type: 'nfs' }]),
   storages: [storage('nas', { nodes: ['a'] })],
-  taken: [],
+  devicesInUse: [],
   failure: undefined,
 };
 const NOW = 1_700_000_000;
@@ -46,10 +46,10 @@ test.each<[string, Partial<StartFacts>, string | undefined]>([
     { storages: [storage('nas', { nodes: ['a'], state: 'inactive' })] },
     "it can't start: scsi0 is on nas, which is not reachable",
   ],
-  ['a missing disk', { lost: disks }, "it can't start: scsi0 nas:100/vm-100-disk-0.raw does not exist"],
+  ['a missing disk', { missingVolumes: disks }, "it can't start: scsi0 nas:100/vm-100-disk-0.raw does not exist"],
   [
     'a device that another guest uses',
-    { taken: [{ device: { key: 'hostpci0', device: '0000:01:00,pcie=1', mapping: undefined }, by: other }] },
+    { devicesInUse: [{ device: { key: 'hostpci0', device: '0000:01:00,pcie=1', mapping: undefined }, by: other }] },
     "it can't start: hostpci0 (0000:01:00) is in use by 101",
   ],
   [
@@ -85,7 +85,7 @@ test.each<[string, Partial<StartFacts>, string | undefined]>([
   ],
   [
     'several obstacles at once',
-    { guest: { ...guest, lock: 'migrate' }, lost: disks },
+    { guest: { ...guest, lock: 'migrate' }, missingVolumes: disks },
     "it can't start: locked (migrate), scsi0 nas:100/vm-100-disk-0.raw does not exist",
   ],
 ])('%s', (_, change, expected) => {
@@ -93,8 +93,8 @@ test.each<[string, Partial<StartFacts>, string | undefined]>([
 });
 
 test('a device that is in use rules out a start only if no hook script can free it', () => {
-  const taken = [{ device: { key: 'hostpci0', device: '01:00', mapping: undefined }, by: other }];
+  const devicesInUse = [{ device: { key: 'hostpci0', device: '01:00', mapping: undefined }, by: other }];
   const isRuledOut = (raw: Readonly<Record<string, string>>) =>
-    describeStartObstacles({ ...facts, taken, config: config('qemu', raw) }, NOW)?.startsWith("it can't start");
+    describeStartObstacles({ ...facts, devicesInUse, config: config('qemu', raw) }, NOW)?.startsWith("it can't start");
   expect([isRuledOut({}), isRuledOut({ hookscript: 'nas:snippets/gpu.sh' })]).toEqual([true, false]);
 });

@@ -111,11 +111,11 @@ function findCoincidingLines(
 
 /**
  * Whether a line shows that the guest has a problem. A task's lines don't count, because its outcome shows that better. A line
- * that is nothing new (`isOld`), such as one that is logged on most days, counts only if it is an error.
+ * that is nothing new, such as one that is logged on most days, counts only if it is an error.
  */
-export function isSymptom({ level, isOfTask, isOld }: LineGroup): boolean {
+export function isSymptom({ level, isOfTask, isNothingNew }: LineGroup): boolean {
   if (isOfTask) return false;
-  return isOld === true ? level === 'error' : level !== 'info';
+  return isNothingNew === true ? level === 'error' : level !== 'info';
 }
 
 /** Returns the 30 seconds before the guest's last stop, if no task stopped it. */

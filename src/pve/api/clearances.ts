@@ -34,7 +34,7 @@ export function createClearances(context: GateContext) {
     return {
       node,
       // The lost requests that this decision has taken into account.
-      despite: lost.map(({ name }) => name),
+      lostRequestNames: lost.map(({ name }) => name),
       isRetry: earlierAttempt !== undefined,
       detail: {
         ...request,

@@ -149,12 +149,12 @@ async function throwIfDaemonSilent({ read, node }: Evidence, maxAgeMs: number): 
 }
 
 /**
- * Clears a request that the node itself times out. If lost requests hold all slots, the limiter refuses it unless `despite` names
- * each of them.
+ * Clears a request that the node itself times out. If lost requests hold all slots, the limiter refuses it unless
+ * `lostRequestNames` has each of them.
  */
 function boundedClearance(node: string, lost: readonly UnboundedRequest[]): Clearance {
   const hasFreeSlot = lost.length < SLOTS;
-  return { node, despite: hasFreeSlot ? [] : lost.map(({ name }) => name) };
+  return { node, lostRequestNames: hasFreeSlot ? [] : lost.map(({ name }) => name) };
 }
 
 /** Throws if the lost requests rule this one out: no slot is left, it would hang on the same thing, or it is too risky. */

@@ -49,7 +49,7 @@ export function parseGuestStatus(data: unknown, type: GuestType, readAt = 0) {
     /** Seconds since the guest last accessed any of its disks. */
     disksIdle: idleTimeOf(rawOf(row['blockstat'])),
     /** True if nothing in the response came from QEMU, to which the API gives 3 s. `qmpStatus` is then a guess. */
-    isGuessed: type === 'qemu' && row['qmpstatus'] === 'running' && MONITOR_FIELDS.every((key) => row[key] === undefined),
+    isQemuSilent: type === 'qemu' && row['qmpstatus'] === 'running' && MONITOR_FIELDS.every((key) => row[key] === undefined),
     /** CPUs available to the guest, capped at the host's count. May be fractional if a CPU limit is set. */
     cpus: numberOf(row['cpus']),
     /** In bytes. */

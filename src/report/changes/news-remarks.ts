@@ -73,7 +73,7 @@ export function listNewsRemarks({
   const remarks = {
     'Not compared': otherCluster && `the earlier report is about ${otherCluster}`,
     'Readable again': failedSince && `the reports since ${isoTime(failedSince)} failed`,
-    'Storages now judged by task logs': describeSwitchToLogs(comparison?.nowByLogs ?? [], saved.logged),
+    'Storages now judged by task logs': describeSwitchToLogs(comparison?.storagesNoLongerListed ?? [], saved.logged),
     [LOST_DATA_HEADING]: comparison && describeLostVisibility(comparison, newlyUnread),
     'Not reached in time': unreachedText(saved.backlog),
     'Proxmox now refuses this token': shortList(comparison?.newlyRefused ?? []),

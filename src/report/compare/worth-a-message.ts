@@ -25,7 +25,7 @@ export function hasChanged(comparison: Comparison): boolean {
 
 /** Whether less can be read than before, or backups have vanished. */
 function hasLostData(comparison: Comparison): boolean {
-  return hasLostVisibility(comparison) || comparison.lostBackups.length > 0 || comparison.nowByLogs.length > 0;
+  return hasLostVisibility(comparison) || comparison.lostBackups.length > 0 || comparison.storagesNoLongerListed.length > 0;
 }
 
 function isWorthAMessage({ kind, finding, was }: FindingChange): boolean {

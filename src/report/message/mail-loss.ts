@@ -19,12 +19,12 @@ const MAX_NAMED = 2;
 /** Names the most telling loss, or returns undefined if there is none. */
 export function lossHeadline({ comparison, newlyUnread }: News): string | undefined {
   if (comparison === undefined) return undefined;
-  const { lostPrivileges, nowByLogs, unexplained } = comparison;
+  const { lostPrivileges, storagesNoLongerListed, unexplained } = comparison;
   if (lostPrivileges.length > 0) return `The token has lost ${shortList(lostPrivileges, 1)}`;
   if (newlyUnread.length > 0) return unreadSentence(unreadNames(newlyUnread), 'lost');
   // Say only "some data", because one failed read is enough to put a node on this list.
   if (unexplained.places.length > 0) return unreadSentence(dataOn('some data', shortList(unexplained.places, 1)), 'lost');
-  if (nowByLogs.length > 0) return 'Backups can no longer be listed, and are now judged by task logs';
+  if (storagesNoLongerListed.length > 0) return 'Backups can no longer be listed, and are now judged by task logs';
   if (unexplained.checks.length === 0) return undefined;
   const dataNames = unique(unexplained.checks.flatMap(({ reasons }) => reasons.flatMap(({ what }) => what ?? [])));
   const checks = checksText(unexplained.checks.map(({ check }) => check));

@@ -10,14 +10,14 @@ import { siteOf } from '../../models/backups/safety.ts';
 import { mayHaveUnseen, type Restorable } from '../../models/backups/verdict.ts';
 import { isMultiGuestBackup } from '../../pve/tasks/task-types.ts';
 import { DAY } from '../../util/time/durations.ts';
-import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
+import { DEFAULT_ALLOWED_AGE_S } from '../../util/time/schedule.ts';
 
 const DAYS = 14;
 /**
  * How many seconds of backup history to read. This goes back further than DAYS, because the first day's status depends on earlier
  * backups.
  */
-export const BY_DAY_HISTORY_S = DAYS * DAY + UNKNOWN_SCHEDULE;
+export const BY_DAY_HISTORY_S = DAYS * DAY + DEFAULT_ALLOWED_AGE_S;
 
 /** Describes the `days` column, which has one letter per day. */
 export const DAYS_ABOUT = `end of each of the last ${DAYS} days (UTC): b backed up that day, f an earlier one still fresh, o too old, n none found, ? unknown`;
@@ -37,7 +37,7 @@ const TODAY_LETTERS: Readonly<Record<Restorable, string>> = { fresh: 'f', old: '
 export function statusByDay(coverage: GuestCoverage, today: Restorable, history: BackupHistory, now: number): string {
   const backupTimes = listBackupTimes(coverage);
   const unconfirmed = coverage.usableCopies.filter(({ mayBeUnfinished }) => mayBeUnfinished);
-  const maxAge = coverage.allowed ?? UNKNOWN_SCHEDULE;
+  const maxAge = coverage.allowed ?? DEFAULT_ALLOWED_AGE_S;
   const historyStart = knownSince(history, coverage.guest.node);
   return eachDay(now, (dayStart) => {
     const dayEnd = Math.min(now, dayStart + DAY);
@@ -78,8 +78,8 @@ function knownSince(history: BackupHistory, node: string): number {
  * Whether a run went to a storage that has a usable backup of the guest. If only logs are known, a run to a plain directory or
  * to a storage that is gone must not pass for a backup.
  */
-function isToKnownStorage({ isOutside, storage }: GuestRun, { usableCopies }: GuestCoverage): boolean {
-  return isOutside !== true && usableCopies.some((copy) => storage === undefined || copy.storage === storage);
+function isToKnownStorage({ isOutsideStorages, storage }: GuestRun, { usableCopies }: GuestCoverage): boolean {
+  return isOutsideStorages !== true && usableCopies.some((copy) => storage === undefined || copy.storage === storage);
 }
 
 /**

@@ -16,13 +16,18 @@ export function withShownColumns(fields: Fields, names: readonly string[]): Fiel
   return withReplacedColumns(fields, shownColumns);
 }
 
-function withoutMarkers({ extra: _extra, detail: _detail, deprecated: _deprecated, ...column }: Column): Column {
+function withoutMarkers({
+  isOnlyOnRequest: _isOnlyOnRequest,
+  detail: _detail,
+  deprecated: _deprecated,
+  ...column
+}: Column): Column {
   return column;
 }
 
 /** Takes all but these columns out of the text. JSON and CSV keep the usual ones. */
 export function withTextLimitedTo(fields: Fields, names: readonly string[]): Fields {
-  const usualColumns = Object.entries(fields.table.columns).filter(([, column]) => !column.extra);
+  const usualColumns = Object.entries(fields.table.columns).filter(([, column]) => !column.isOnlyOnRequest);
   const columnsToHide = usualColumns.filter(([name]) => !names.includes(name));
   return withReplacedColumns(
     fields,

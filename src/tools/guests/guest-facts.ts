@@ -25,7 +25,7 @@ export function factsOfGuest(
   const agentDetails = { guest, config, agent: agent && AGENT_STATES[agent.state], fileSystems: agent?.fileSystems };
   const agentFact = toFact(config && new Map([[guest.vmid, agentDetails]]));
   const runningTasks = tasks?.filter(({ state }) => state === 'running');
-  const isMissing = (volid: string): boolean => start?.lost?.some(({ volume }) => volume === volid) === true;
+  const isMissing = (volid: string): boolean => start?.missingVolumes?.some(({ volume }) => volume === volid) === true;
   // Only the missing volumes are known, so `has` answers "no" or "unknown".
   const knownVolumes = { all: [], of: () => [], has: (volid: string) => (isMissing(volid) ? false : undefined) };
   const hasOfflineJobs = offlineJobs !== undefined && offlineJobs.length > 0;
@@ -35,7 +35,7 @@ export function factsOfGuest(
     fileSystems: agentFact,
     // For an unexplained lock, the checks read the running tasks themselves: the one that holds it can run on another node.
     ...(!isLockUnexplained && { running: toFact(runningTasks) }),
-    takenDevices: toFact(new Map([[guest.vmid, start?.taken ?? []]])),
+    takenDevices: toFact(new Map([[guest.vmid, start?.devicesInUse ?? []]])),
     ...(start && { volumes: toFact(knownVolumes) }),
     // For a guest on an offline node, the checks read the jobs themselves.
     ...(!hasOfflineJobs && {

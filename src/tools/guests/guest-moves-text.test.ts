@@ -20,7 +20,7 @@ function leadFor({ volume = DISK, isListedAsMissing = false, haState = undefined
     inventory: { storages: [{ node: 'n1', storage: 'local', shared: false }] },
     details: { tasks, config: isConfigRead ? current : undefined, replication: [] },
     failedTasks: [failedStart],
-    startFacts: isConfigRead ? { lost: isListedAsMissing ? current.disks : [], failure } : undefined,
+    startFacts: isConfigRead ? { missingVolumes: isListedAsMissing ? current.disks : [], failure } : undefined,
   });
   return clause?.split(/[:;]/)[0];
 }

@@ -2,7 +2,7 @@
 
 import { bytes, record, table, text, whole } from '../../answer/spec.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
-import { judgeTargets } from '../../health/subject/judge-targets.ts';
+import { modelWithTargetWriteStops } from '../../health/subject/judge-targets.ts';
 import { describeRecovery } from '../../models/placement/loss-text.ts';
 import { effectOf, isStopped, judgeMigration, type Migration, type TargetNode } from '../../models/placement/migration.ts';
 import { memoryNote } from '../../models/placement/model.ts';
@@ -43,7 +43,7 @@ export async function readMigration(call: Call, guest: Guest, inventory: Invento
     (target) => target.live !== 'no' || target.offline !== 'no' || target.recovery !== 'no',
   );
   const nodes = possibleTargets.map(({ host }) => host.node);
-  const checkedModel = await judgeTargets(call, model, [guest], nodes);
+  const checkedModel = await modelWithTargetWriteStops(call, model, [guest], nodes);
   return withGaps(judgeMigration(checkedModel.data, guest), gaps, checkedModel, offlineGaps(inventory, new Set([guest.node])));
 }
 

@@ -17,12 +17,12 @@ import { hasSucceeded, type Task, wasActiveAfter } from '../../pve/tasks/read-ta
 import { describeError, isHarmful, type SurvivedError, survivedErrors } from '../../pve/tasks/survived-errors.ts';
 import type { GuestOutcome } from '../../pve/tasks/task-failure.ts';
 import { actionName, isTaskType, movesData } from '../../pve/tasks/task-types.ts';
-import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
+import { DEFAULT_ALLOWED_AGE_S } from '../../util/time/schedule.ts';
 import type { GuestDetails } from './read-guest-details.ts';
 
 const QUOTED_CHARS = 140;
 /** A task that copied data counts for as long as the run of a job without a known schedule. */
-const MAX_COPY_AGE_S = UNKNOWN_SCHEDULE;
+const MAX_COPY_AGE_S = DEFAULT_ALLOWED_AGE_S;
 
 export interface LoggedProblem {
   readonly task: Task;

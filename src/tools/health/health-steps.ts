@@ -31,7 +31,7 @@ export interface StepOptions extends Question {
 type Problems = readonly FindingGroup<Problem>[];
 
 export function suggestHealthSteps({ verdict, outages }: Outcome, problems: Problems, options: StepOptions): readonly Words[] {
-  const { forOutages, forLags: forLaggingData } = stepsForOutages(outages);
+  const { forOutages, forLaggingData } = stepsForOutages(outages);
   const { reread } = options;
   const forCephOrSdn = optionalSteps(verdict.findings);
   const laterSteps = [...(reread === undefined ? [] : [reread.step]), ...forLaggingData, ...forCephOrSdn];

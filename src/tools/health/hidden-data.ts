@@ -39,14 +39,14 @@ export function listHiddenData(gaps: readonly CheckGap[]): Gaps['hidden'] {
  *
  * @param paths where the privilege is missing, such as `/nodes/pve2` or `/vms/112`
  */
-function nameHiddenData({ what, privilege }: Hidden, paths: readonly string[], { isUnread: isWhollyHidden }: CheckGap): string {
+function nameHiddenData({ what, privilege }: Hidden, paths: readonly string[], { isWhollyMissing }: CheckGap): string {
   const vmids = sortedNames(paths.flatMap((path) => guestOfPath(path) ?? []));
   const nodes = sortedNames(paths.flatMap((path) => nodeOfPath(path) ?? []));
   const isOfGuests = vmids.length === paths.length;
   // Everything that is hidden for lack of VM.Config.Options follows from a container's configuration, so only that is named.
   if (isOfGuests && privilege === 'VM.Config.Options')
     return `the ${vmids.length === 1 ? 'configuration' : 'configurations'} of ${nameGuests(vmids)}`;
-  if (isWhollyHidden) return what;
+  if (isWhollyMissing) return what;
   // Without a privilege such as VM.Audit, lists are only filtered. The sentence then says "has a limited view of" already.
   if (pve.filtersBy?.includes(privilege)) return what;
   if (isOfGuests) return `${what} for ${nameGuests(vmids)}`;

@@ -94,7 +94,7 @@ function poolCheckGaps({ dependencyGaps }: SubjectExamination): readonly CheckGa
       what: "the guest's storages and network",
       // The check still ran, and had a part of its data.
       preventsCheck: false,
-      isUnread: false,
+      isWhollyMissing: false,
     })),
   );
 }

@@ -77,7 +77,7 @@ function describeShortestReach(gaps: readonly CheckGap[]): readonly ExpectedGap[
  * read, or else `some certificates`. Other data gets its reason in brackets, unless the gap lists `places`.
  */
 function describeMissingData(gap: CheckGap): string {
-  const { skipped, what = INVENTORY, why, isUnread: isWhollyMissing, nodes, places } = gap;
+  const { skipped, what = INVENTORY, why, isWhollyMissing, nodes, places } = gap;
   // The gap is in certain storages, guests or datastores, which `missingDataNames` can name.
   if (places !== undefined) return missingDataNames([gap])[0] ?? what;
   const isOnCertainNodes = nodes !== undefined;
@@ -92,7 +92,7 @@ function describeHiddenData(gaps: readonly CheckGap[]): readonly ExpectedGap[] {
   const deniedGaps = gaps.filter(lacksPrivilege).map((gap) => {
     // Everything that is hidden for lack of VM.Config.Options follows from the guest's settings, so only those are named.
     const hidesSettings = gap.missingPrivilege?.privilege === 'VM.Config.Options';
-    return hidesSettings ? { ...gap, what: 'settings', isUnread: false } : gap;
+    return hidesSettings ? { ...gap, what: 'settings', isWhollyMissing: false } : gap;
   });
   return missingDataNames(deniedGaps).map((name) => ({ ...toExpectedGap(name), isOfToken: true }));
 }

@@ -30,7 +30,7 @@ const JOURNAL_STEP = suggestCall(
 type Problems = readonly FindingGroup<Problem>[];
 
 export function suggestOverviewSteps(call: Call, examination: Examination, problems: Problems): readonly Words[] {
-  const { forOutages, forLags: forLaggingData } = stepsForOutages(examination.outages);
+  const { forOutages, forLaggingData } = stepsForOutages(examination.outages);
   // Set if an alarm rests on old, cached data. Its step reads that data anew.
   const reread = suggestReread(call, examination);
   const forTimedOutChecks = lateSteps(examination, healthChecks);

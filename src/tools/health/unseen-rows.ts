@@ -20,7 +20,7 @@ export function checkGapRows({ checkGaps }: Pick<HealthVerdict, 'checkGaps'>) {
 }
 
 function whollyMissingThenSevereFirst(a: CheckGap, b: CheckGap): number {
-  return Number(b.isUnread) - Number(a.isUnread) || bySeverity(a.check, b.check);
+  return Number(b.isWhollyMissing) - Number(a.isWhollyMissing) || bySeverity(a.check, b.check);
 }
 
 function causeOf({ missingPrivilege, why }: CheckGap): string {

@@ -14,7 +14,7 @@ import { viewSections } from './view-tables.ts';
 function gapsOf(factGap: Partial<FactGap>, whole = false): readonly CheckGap[] {
   return healthChecks
     .slice(0, 2)
-    .map((check) => ({ why: 'a reason', what: 'data', check, preventsCheck: whole, isUnread: whole, ...factGap }));
+    .map((check) => ({ why: 'a reason', what: 'data', check, preventsCheck: whole, isWhollyMissing: whole, ...factGap }));
 }
 
 test.each<[Partial<FactGap>, boolean, readonly boolean[]]>([

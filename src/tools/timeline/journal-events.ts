@@ -89,7 +89,7 @@ function toEvent(lines: LineGroup, place: number, digest: FocusedDigest, span: P
  */
 function isAmongUnusual(lines: LineGroup, unusualGroups: readonly LineGroup[]): boolean {
   if (unusualGroups.some((group) => beginAlike(group, lines))) return true;
-  const isLongStandingProblem = lines.isOld === true && lines.level !== 'info';
+  const isLongStandingProblem = lines.isNothingNew === true && lines.level !== 'info';
   return isLongStandingProblem && unusualGroups.some((group) => messageShape(group) === messageShape(lines));
 }
 

@@ -59,7 +59,6 @@ export function hangEvent(
     name: check.what,
     reason,
     outage: 'hung',
-    // `isOnlyNeeded` marks a storage that the VM uses, but that isn't known to be at fault.
-    storages: guestStorages.map((row) => ({ ...row, isOnlyNeeded: !isStorageAtFault })),
+    storages: guestStorages.map((row) => ({ ...row, isMerelyUsed: !isStorageAtFault })),
   };
 }

@@ -98,7 +98,7 @@ async function readStatuses(call: Call, vms: readonly Guest[]): Promise<Statuses
   const gaps: Gaps[] = [];
   const remainingVms = [...vms];
   // A status is only a guess if the VM's monitor didn't respond.
-  const countSilentMonitors = (): number => [...data.values()].filter(({ isGuessed }) => isGuessed).length;
+  const countSilentMonitors = (): number => [...data.values()].filter(({ isQemuSilent }) => isQemuSilent).length;
   while (remainingVms.length > 0 && countSilentMonitors() < MAX_SUSPECTS) {
     const batch = await eachGuest(call, remainingVms.splice(0, MAX_SUSPECTS), readGuestStatus);
     for (const result of batch.results) data.set(result.item.vmid, result.data);

@@ -82,7 +82,14 @@ test.each<[string, BackupCopy[], BackupJob[], string]>([
 
 test('an excluded guest whose backups are gone stays a warning if a run shows that it had some', () => {
   const jobs = [job('nightly', { selection: { kind: 'all', exclude: [100] } })];
-  const run = { task: task('vzdump'), time: NOW - 30 * DAY, ok: true, why: undefined, storage: 'store', isOutside: false };
+  const run = {
+    task: task('vzdump'),
+    time: NOW - 30 * DAY,
+    ok: true,
+    why: undefined,
+    storage: 'store',
+    isOutsideStorages: false,
+  };
   expect(
     severities('PVE-B01', { ...cluster(), jobs, backups: { ...cluster().backups, history: withRuns(new Map([[100, [run]]])) } }),
   ).toEqual(['warning']);

@@ -13,7 +13,7 @@ import { newestTaskFirst, type Task } from '../../../pve/tasks/read-tasks.ts';
 import { isSameTimeOfDay, startedTogether } from '../../../pve/tasks/streaks.ts';
 import { isMultiGuestBackup } from '../../../pve/tasks/task-types.ts';
 import { unique } from '../../../util/collections/unique.ts';
-import { UNKNOWN_SCHEDULE } from '../../../util/time/schedule.ts';
+import { DEFAULT_ALLOWED_AGE_S } from '../../../util/time/schedule.ts';
 import { groupByStart } from './due-jobs.ts';
 import { isExcludedBy } from './first-run.ts';
 import type { BackupHistory } from './history.ts';
@@ -52,11 +52,11 @@ function findSavingRun(vmid: number, { byGuest }: BackupHistory): Task | undefin
 }
 
 /**
- * Returns the runs just before the backups of the last eight days (`UNKNOWN_SCHEDULE`). They show the schedule, which decides
+ * Returns the runs just before the backups of the last eight days. They show the schedule, which decides
  * when the next backup is overdue.
  */
 function listRunsShowingSchedule(savingRuns: readonly Task[], runs: readonly Task[], now: number): readonly Task[] {
-  return endedSince(now - UNKNOWN_SCHEDULE, savingRuns).flatMap((task) => {
+  return endedSince(now - DEFAULT_ALLOWED_AGE_S, savingRuns).flatMap((task) => {
     const earlierBatches = batchesAtTimeOf(task, endedBefore(task.start ?? 0, runs));
     return earlierBatches.slice(0, BATCHES_FOR_SCHEDULE).flat();
   });

@@ -34,7 +34,7 @@ export function listGuestResults(run: BackupRun, sources: HistorySources): reado
     ok,
     why: ok ? undefined : task.status,
     storage: target,
-    isOutside: log?.isOutside,
+    isOutsideStorages: log?.isOutsideStorages,
   };
   return inferGuestsOfRun(run, sources).map((vmid) => ({ vmid, ...result }));
 }
@@ -63,7 +63,7 @@ function inferGuestsOfRun({ task, log, jobs }: BackupRun, { guests, tasks }: His
  * - `astray`: it was written to a storage that is gone, or points somewhere else today
  */
 function locateWithoutStorage({ log, target }: BackupRun, { folder }: GuestPart): 'outside' | 'astray' | 'unknown' {
-  if (log?.isOutside === true) return 'outside';
+  if (log?.isOutsideStorages === true) return 'outside';
   if (target !== undefined) return 'astray';
   // The run names no target. If the log shows the file's folder, that counts as a plain directory: no known storage has it.
   return folder === undefined ? 'unknown' : 'outside';
@@ -75,7 +75,7 @@ function loggedResult(run: BackupRun, part: GuestPart, sources: HistorySources):
   const ok = part.result === 'ok';
   const holder = findHoldingStorage(run, part, sources);
   const location = holder === undefined ? locateWithoutStorage(run, part) : 'on a storage';
-  const isOutside = location === 'outside';
+  const isOutsideStorages = location === 'outside';
   const wasSavedBeforeFailing = part.isSaved;
   const hasMadeBackup = ok || wasSavedBeforeFailing;
   const fate = location === 'astray' ? 'astray' : 'kept';
@@ -85,7 +85,7 @@ function loggedResult(run: BackupRun, part: GuestPart, sources: HistorySources):
     task,
     log: part,
     ok,
-    isOutside,
+    isOutsideStorages,
     time: part.time,
     why: hasFailedAsOnlyGuest ? (part.why ?? task.status) : part.why,
     storage: holder ?? target,

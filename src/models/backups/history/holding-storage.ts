@@ -23,8 +23,7 @@ function findStorageWithoutFolder(
   part: GuestPart,
   { definitions, jobs }: HistorySources,
 ): string | undefined {
-  const wroteToNoStorage = log?.isOutside;
-  if (wroteToNoStorage) return undefined;
+  if (log?.isOutsideStorages) return undefined;
   // The backup went to a backup server, but the storage's name has since been given to a directory.
   const wentToBackupServer = part.snapshotTime !== undefined;
   const isTargetNowDirectory = definitions.find(({ storage }) => storage === target)?.path !== undefined;
@@ -44,9 +43,8 @@ function findStorageOfFile(
   folder: string,
   { definitions }: HistorySources,
 ): string | undefined {
-  const wroteToNoStorage = log?.isOutside;
   // No storage's settings could be read, so there is no path to compare the folder with.
-  if (definitions.length === 0 && !wroteToNoStorage) return target;
+  if (definitions.length === 0 && !log?.isOutsideStorages) return target;
   // The run wrote to `nas`, which still has that folder, or has no known path to say otherwise. If `nas` has since been removed,
   // pointed elsewhere or made a backup server, look for the storage that has the folder now.
   const targetStorage = definitions.find(({ storage }) => storage === target);

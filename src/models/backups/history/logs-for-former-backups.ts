@@ -19,7 +19,7 @@ import { isMultiGuestBackup, isTaskType } from '../../../pve/tasks/task-types.ts
 import { derive } from '../../../util/collections/derive.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
 import { DAY } from '../../../util/time/durations.ts';
-import { UNKNOWN_SCHEDULE } from '../../../util/time/schedule.ts';
+import { DEFAULT_ALLOWED_AGE_S } from '../../../util/time/schedule.ts';
 import { MIN_AGE_WITHOUT_JOB } from '../former-schedule.ts';
 import { bisectForLastBackups } from './bisect-logs.ts';
 import { findDueJobs, isFrequent, wasDue } from './due-jobs.ts';
@@ -49,7 +49,7 @@ export function searchFormerBackups({ query, guests, runs }: GuestGroup): Search
     if (unsavedGuests.length === 0) return [];
     const multiGuestRuns = withoutFrequentRuns(runs.filter(isMultiGuestBackup), history);
     // Of the last eight days' runs, try the latest for each time of day: a script's nightly runs at 03:00 then cost one log.
-    const eightDaysAgo = history.now - UNKNOWN_SCHEDULE;
+    const eightDaysAgo = history.now - DEFAULT_ALLOWED_AGE_S;
     const scriptRuns = latestPerTimeOfDay(endedSince(eightDaysAgo, multiGuestRuns)).slice(0, MAX_SCRIPT_RUNS);
     // The storages' lists show any older backups.
     if (!query.lacksList) return scriptRuns;

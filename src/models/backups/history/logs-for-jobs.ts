@@ -18,7 +18,7 @@ import { hasSucceeded, type Task, wasActiveAfter } from '../../../pve/tasks/read
 import type { Streak } from '../../../pve/tasks/streaks.ts';
 import { hasJobErrors } from '../../../pve/tasks/task-failure.ts';
 import { DAY } from '../../../util/time/durations.ts';
-import { allowedAge, UNKNOWN_SCHEDULE } from '../../../util/time/schedule.ts';
+import { allowedAge, DEFAULT_ALLOWED_AGE_S } from '../../../util/time/schedule.ts';
 import { isOtherJobsRun } from './due-jobs.ts';
 import { type BackupHistory, type BackupRun, runsOn } from './history.ts';
 import { findRecoveringRun } from './job-results.ts';
@@ -41,7 +41,7 @@ const MAX_FAILURE_LOGS = 8;
 export function searchLatestRuns(node: string): Search {
   return (history) => {
     const finished = tasksOf(finishedRunsOn(history, node));
-    const lastRun = endedSince(history.now - UNKNOWN_SCHEDULE, finished).slice(0, 1);
+    const lastRun = endedSince(history.now - DEFAULT_ALLOWED_AGE_S, finished).slice(0, 1);
     const failedInLastDay = endedSince(history.now - DAY, finished).filter(({ state }) => state === 'failed');
     return [...lastRun, ...failedInLastDay.slice(0, MAX_FAILURE_LOGS)];
   };

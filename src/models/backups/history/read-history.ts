@@ -29,7 +29,7 @@ import { ALL_TASKS_LIMIT } from '../../../pve/tasks/read-kept-since.ts';
 import { newestTaskFirst, readClusterTasks, readTasks, type Task } from '../../../pve/tasks/read-tasks.ts';
 import { unique } from '../../../util/collections/unique.ts';
 import { LIMIT_MS } from '../../../util/time/limits.ts';
-import { UNKNOWN_SCHEDULE } from '../../../util/time/schedule.ts';
+import { DEFAULT_ALLOWED_AGE_S } from '../../../util/time/schedule.ts';
 import { createHistoryBuilder } from './build-history.ts';
 import type { BackupHistory, HistorySources } from './history.ts';
 import type { HistoryQuery, Search } from './log-search.ts';
@@ -73,7 +73,7 @@ const listTasks = oncePerCall(
       node,
       maxPerNode: ALL_TASKS_LIMIT,
       // The last eight days, which is how old a job's result may be if its schedule is unknown.
-      completeSince: call.now() / 1000 - UNKNOWN_SCHEDULE,
+      completeSince: call.now() / 1000 - DEFAULT_ALLOWED_AGE_S,
     });
     const list = await attemptPart(withTimeoutUnlessReport(call, timeLimitMs), 'the list of backup tasks', read, { node });
     const answeredNodeCount = list.data?.answered;
@@ -134,7 +134,7 @@ async function readSources(
  * have come from any node. They also are if a storage gives no list of backups, because any node may have deleted one there.
  */
 function doOtherNodesMatter({ followsMoves, guests, unlisted: unlistedStorages }: HistoryQuery): boolean {
-  const mayHaveMoved = followsMoves === true && guests.some(({ uptime = 0 }) => uptime < UNKNOWN_SCHEDULE);
+  const mayHaveMoved = followsMoves === true && guests.some(({ uptime = 0 }) => uptime < DEFAULT_ALLOWED_AGE_S);
   return mayHaveMoved || (unlistedStorages !== undefined && unlistedStorages.size > 0);
 }
 

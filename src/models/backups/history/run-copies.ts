@@ -31,9 +31,9 @@ export function copyOfRun(run: GuestRun, storage: string): BackupCopy {
 const VZDUMP_ARCHIVE = /^(?:vzdump-(?:qemu|lxc)-\d+-[\d_-]{19}(?:\.\w+)+|(?:vm|ct)\/\d+\/[\dT:-]{19}Z)$/;
 
 /** For example, `pbs:backup/vm/100/2026-11-29T02:00:00Z`. */
-function loggedVolid({ log, storage, isOutside }: GuestRun): string | undefined {
+function loggedVolid({ log, storage, isOutsideStorages }: GuestRun): string | undefined {
   const archive = log?.archive ?? '';
-  if (storage === undefined || isOutside || !VZDUMP_ARCHIVE.test(archive)) return undefined;
+  if (storage === undefined || isOutsideStorages || !VZDUMP_ARCHIVE.test(archive)) return undefined;
   return backupVolid(storage, archive);
 }
 
