@@ -18,7 +18,7 @@
 import { type Clock, waitAtMost } from '../util/time/clock.ts';
 import { LIMIT_MS } from '../util/time/limits.ts';
 import { type AllowedPath, allowedPath, allowedUrl } from './allow-list.ts';
-import { isDropped, type Outcome, type State, stateOf } from './blame.ts';
+import { isDropped, type Outcome, PROXY_CANNOT_CONNECT, type State, stateOf } from './blame.ts';
 import type { RawResponse, Sender } from './http-client.ts';
 import { checkJsonLimits } from './json-limits.ts';
 import { rawOf } from './lenient.ts';
@@ -31,8 +31,6 @@ import type { UrlBackoff } from './url-backoff.ts';
 const NODE_CHECK_CACHE_MS = 2_000;
 /** Caps the wait before a node check, and the check itself, at shares of the timeout, so that both fit within it. */
 const MAX_TIMEOUT_SHARE = { beforeNodeCheck: 0.3, nodeCheck: 0.4 };
-/** An entry node's proxy sends this status if it couldn't connect, and a higher one if it got no usable response. */
-const PROXY_CANNOT_CONNECT = 595;
 /** Matches the reasons which show that the whole node is unreachable, and not only its daemon. */
 const NO_ROUTE = /no route to host|network is unreachable/i;
 

@@ -15,7 +15,7 @@ import { privilegesText, type Requirement, requirementText } from '../../api/req
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { unique } from '../../util/collections/unique.ts';
-import type { CheckGap } from '../engine/missing-data.ts';
+import { type CheckGap, cannotBeHad } from '../engine/missing-data.ts';
 import { missingDataNames } from './data-names.ts';
 import { idRanges } from './id-ranges.ts';
 
@@ -35,7 +35,7 @@ export function summariseCheckGaps(
   const problems = checkGaps.flatMap(toReadProblems);
   const hidden = groupByPrivileges(checkGaps, label, alreadyReported);
   // The answer is still complete without data that can't be had, as from a guest without an agent, or that doesn't apply.
-  const isComplete = checkGaps.every(({ skipped }) => skipped === 'unobtainable' || skipped === 'not-applicable');
+  const isComplete = checkGaps.every(cannotBeHad);
   return { ...NO_GAPS, problems, hidden, coverage: isComplete ? 'complete' : 'partial' };
 }
 

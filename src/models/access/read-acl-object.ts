@@ -14,6 +14,7 @@ import { attempt, errorOf } from '../../api/attempt.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { type PoolMembers, readPoolMembers, readPools } from '../../pve/access/read-pools.ts';
+import { guestOfPath } from '../../pve/api/acl-paths.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { guestCoverage } from '../../pve/inventory/inventory-gaps.ts';
@@ -91,7 +92,7 @@ export async function guestCoverageAt(call: Call, path: string, inventory: Inven
 
 /** Returns 100 for `/vms/100`, and undefined for a path that isn't a guest's. */
 function vmidAt(path: string): number | undefined {
-  const digits = /^\/vms\/(\d+)$/.exec(path)?.[1];
+  const digits = guestOfPath(path);
   return digits === undefined ? undefined : Number(digits);
 }
 

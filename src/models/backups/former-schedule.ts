@@ -25,7 +25,7 @@ import type { GuestRun } from './history/history.ts';
 import { findDisabledJobs } from './near-miss.ts';
 
 /** Eight days: a script that nothing is known about may run only weekly. */
-const MAX_GUESSED_AGE = DEFAULT_ALLOWED_AGE_S;
+export const MAX_GUESSED_AGE = DEFAULT_ALLOWED_AGE_S;
 
 /** The lowest limit, even for hourly backups, so that disabling a job for a day's maintenance raises no alarm. */
 export const MIN_AGE_WITHOUT_JOB = 36 * HOUR;

@@ -97,7 +97,7 @@ export async function readDatacenterNames(call: Call, rules: readonly FirewallRu
   const { sets = new Set<string>() } = listed.data;
   // Skip the blacklist: it lets nobody in, and can be huge.
   const wanted = [...new Set([MANAGEMENT, ...referredSets(rules).dc, ...sets])].filter(
-    (name) => sets.has(name) && name !== 'blacklist',
+    (name) => sets.has(name) && name !== BLACKLIST,
   );
   const contents = await readSets(call, level, wanted.slice(0, MAX_DATACENTER_SETS));
   const limit = limitGaps(wanted.length, MAX_DATACENTER_SETS, 'IP sets');
@@ -161,6 +161,8 @@ export const UNREAD_NAMES: LoadedNames = { aliases: undefined, sets: undefined, 
 export const LOCAL_NETWORK = 'local_network';
 /** The datacenter's IP set that always holds the local network too. */
 export const MANAGEMENT = 'management';
+/** The datacenter's IP set whose addresses are dropped, without any rule naming it. */
+export const BLACKLIST = 'blacklist';
 
 /**
  * Hides a guest's names from a resolver. Security groups and the datacenter's IP sets don't see a guest's names, even if

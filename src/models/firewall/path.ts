@@ -21,7 +21,7 @@ import type { FirewallOptions, FirewallRule } from '../../pve/firewall/read-rule
 import { asUndecided, blocks, type ChainRule, type LevelResult, policyOf, singleStepResult, walkChain } from './chain.ts';
 import { forwardLevels, type RouterSide } from './forward-rules.ts';
 import { type Packet, sourceInSet } from './match.ts';
-import type { FirewallNames, Groups } from './names.ts';
+import { BLACKLIST, type FirewallNames, type Groups } from './names.ts';
 import type { VnetFirewall } from './read-path-facts.ts';
 
 /** A guest's firewall as it applies to one interface. Parts that can't be read are `undefined`. */
@@ -175,8 +175,8 @@ function withPartialBlacklistNote(result: LevelResult, facts: PathFacts): LevelR
 
 /** True if the blacklist is readable but the match is inconclusive, e.g. because it lists only some of the source's addresses. */
 function isPartlyBlacklisted({ packet, names }: PathFacts): boolean {
-  const isReadable = Array.isArray(names.set('dc', 'blacklist'));
-  return isReadable && sourceInSet(packet, 'dc', 'blacklist', names) === 'unknown';
+  const isReadable = Array.isArray(names.set('dc', BLACKLIST));
+  return isReadable && sourceInSet(packet, 'dc', BLACKLIST, names) === 'unknown';
 }
 
 /** Applies the settings of a guest's interface one by one and, unless one of them gives the result, the guest's rules. */
@@ -242,7 +242,7 @@ function combineWithPrefilter(prefilter: LevelResult | undefined, byRules: Level
  */
 function applyBlacklist(level: string, facts: PathFacts): LevelResult | undefined {
   if (isPartlyBlacklisted(facts)) return undefined;
-  const listed = sourceInSet(facts.packet, 'dc', 'blacklist', facts.names);
+  const listed = sourceInSet(facts.packet, 'dc', BLACKLIST, facts.names);
   const what = 'datacenter blacklist IP set';
   if (listed === 'yes') return singleStepResult(level, what, 'drop', "the source is in the datacenter's blacklist IP set");
   return listed === 'unknown'

@@ -20,19 +20,8 @@ import { MAX_GUEST_TASKS, RECENT_TASK_S } from '../../pve/tasks/read-guest-tasks
 import { hasSucceeded, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { type Action, isTaskType, stopsGuest } from '../../pve/tasks/task-types.ts';
 import { HOUR, MINUTE } from '../../util/time/durations.ts';
-import { type LastChange, SYSTEM_USER, wasRunningAt } from './power-change.ts';
+import { type LastChange, type PowerFacts, SYSTEM_USER, wasRunningAt } from './power-change.ts';
 import { actorOf } from './task-actor.ts';
-
-export interface PowerFacts {
-  readonly guest: Guest;
-  /** Its tasks on all nodes, newest first. */
-  readonly tasks: readonly Task[];
-  /** Its node's tasks around the change, which can be about all guests: `startall`, `stopall`, `vzdump`. */
-  readonly nodeTasks: readonly Task[];
-  readonly now: number;
-  /** When its node last booted. */
-  readonly boot: number | undefined;
-}
 
 /**
  * How far a task's time may be from the start that the uptime gives. The uptime is as old as its node's last report, and a

@@ -9,13 +9,12 @@ import { isTaskType, stopsGuest } from '../../pve/tasks/task-types.ts';
 import {
   backupAt,
   CLOCK_TOLERANCE_SECONDS,
-  type PowerFacts,
   STEP_GAP_SECONDS,
   stoppedUnexpectedly,
   stopWithoutTask,
   withStopTime,
 } from './last-change.ts';
-import { wasRunningAt } from './power-change.ts';
+import { type PowerFacts, wasRunningAt } from './power-change.ts';
 
 /**
  * Like {@link stoppedUnexpectedly}, for any stop that a node's journal shows, whatever became of the guest later.

@@ -5,24 +5,13 @@
  */
 
 import { isManaged } from '../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../pve/inventory/inventory.ts';
 import { haRequestBehind } from '../../pve/tasks/read-ha-tasks.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { isHaRequest, isTaskType } from '../../pve/tasks/task-types.ts';
 import { HOUR } from '../../util/time/durations.ts';
-import { type Actor, SYSTEM_USER, wasRunningAt } from './power-change.ts';
+import { type Actor, type PowerFacts, SYSTEM_USER, wasRunningAt } from './power-change.ts';
 
-interface Surroundings {
-  readonly guest: Guest;
-  /** The guest's own tasks. */
-  readonly tasks: readonly Task[];
-  /** Its node's tasks, such as `startall`. */
-  readonly nodeTasks: readonly Task[];
-  /** When its node last booted. */
-  readonly boot: number | undefined;
-}
-
-export function actorOf(task: Task, facts: Surroundings): Actor {
+export function actorOf(task: Task, facts: PowerFacts): Actor {
   const { guest, tasks } = facts;
   const { user, start = 0 } = task;
   const bulkActor = bulkActorOf(task, facts);
@@ -38,7 +27,7 @@ export function actorOf(task: Task, facts: Surroundings): Actor {
 }
 
 /** If the task ran within an action on all of a node's guests, returns who was behind that: its boot, its shutdown or a user. */
-function bulkActorOf({ user, node, start = 0 }: Task, { nodeTasks, boot = 0 }: Surroundings): Actor | undefined {
+function bulkActorOf({ user, node, start = 0 }: Task, { nodeTasks, boot = 0 }: PowerFacts): Actor | undefined {
   const bulkAction = nodeTasks.find(
     (candidate) =>
       isTaskType(candidate, 'start-all', 'stop-all', 'suspend-all', 'migrate-all') &&

@@ -39,3 +39,11 @@ export interface Plan {
   /** Whether HA acts on it during the reboot. */
   readonly isHaActing: boolean;
 }
+
+export function isMigratedByHand({ action }: Pick<Plan, 'action'>): boolean {
+  return action === 'migrate live' || action === 'migrate offline';
+}
+
+export function needsMaintenanceMode({ action }: Pick<Plan, 'action'>): boolean {
+  return action === 'maintenance mode';
+}

@@ -16,7 +16,7 @@ import { bestDestination } from './destinations.ts';
 import type { Host } from './model.ts';
 import type { ClusterWithoutNode, MoveOptions } from './move-options.ts';
 import { describeFailback, failbackNodes } from './obstacles/state.ts';
-import type { Plan } from './reboot-actions.ts';
+import { isMigratedByHand, needsMaintenanceMode, type Plan } from './reboot-actions.ts';
 import { firstSyncWarnings, guestsExceptTemplates, planOfHa, verdictForPlan } from './reboot-by-ha.ts';
 import { isHaMove } from './spread.ts';
 import { decisiveObstaclesFor, type MoveVerdict, type Obstacle, type Way } from './verdict.ts';
@@ -46,8 +46,7 @@ export function planLastingMove(
   { isRebalancing = false }: { readonly isRebalancing?: boolean },
 ): Plan {
   const plan = planAvoidingFailback(cluster, assessment, freeByHost);
-  const isMigration = plan.action === 'migrate live' || plan.action === 'migrate offline';
-  const mayReturn = isRebalancing && isMigration && isMovedByBalancer(assessment);
+  const mayReturn = isRebalancing && isMigratedByHand(plan) && isMovedByBalancer(assessment);
   return mayReturn ? planAvoidingRebalancing(cluster, assessment.guest, plan) : plan;
 }
 
@@ -79,7 +78,7 @@ function isMovedByBalancer({ move, resource }: MoveOptions): boolean {
 function planAvoidingRebalancing(cluster: ClusterWithoutNode, guest: Guest, byHand: Plan): Plan {
   const rebalancing = ruleNote("after a migration by hand, HA's automatic rebalancing may move it back");
   const plan = planMaintenanceMove(cluster, guest, rebalancing);
-  return plan.action === 'maintenance mode' ? plan : { ...byHand, obstacles: [...byHand.obstacles, rebalancing] };
+  return needsMaintenanceMode(plan) ? plan : { ...byHand, obstacles: [...byHand.obstacles, rebalancing] };
 }
 
 /**

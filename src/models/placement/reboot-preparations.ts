@@ -4,8 +4,9 @@ import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { Model } from './model.ts';
 import { isDisarmed } from './obstacles/state.ts';
 import type { Reboot } from './reboot.ts';
+import { isMigratedByHand, needsMaintenanceMode } from './reboot-actions.ts';
 import { guestsThat } from './reboot-effects.ts';
-import { isMigratedByHand, needsMaintenanceMode, type Step } from './reboot-steps.ts';
+import type { Step } from './reboot-steps.ts';
 
 export type Preparation =
   | {

@@ -11,11 +11,8 @@ import type { Clearance, GateContext, GateRequest } from '../../api/product.ts';
 import { storagesBehind } from './blocking.ts';
 import { type Evidence, readEvidence } from './evidence.ts';
 import { HAD_OUTAGE, isSameRequest, lostRequestsOn, type UnboundedRequest } from './lost-requests.ts';
-import { pingDaemon } from './node-signs.ts';
+import { pingDaemon, UNCACHED } from './node-signs.ts';
 import { reviewLost } from './review-lost.ts';
-
-/** The maximum age that forces a new request. */
-const UNCACHED = 0;
 
 export function createClearances(context: GateContext) {
   const { ledger, readInBackground } = context;

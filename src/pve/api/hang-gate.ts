@@ -33,7 +33,7 @@ import { createRetryFinder } from './due-retry.ts';
 import type { Resource } from './endpoints.ts';
 import { type Evidence, readEvidence } from './evidence.ts';
 import { isSameRequest, isShutOut, lostRequestsOn, type UnboundedRequest } from './lost-requests.ts';
-import { ifReadable, isStatdStopped, MAX_SIGN_AGE_MS, pingDaemon, readEntryNode } from './node-signs.ts';
+import { ifReadable, isStatdStopped, MAX_SIGN_AGE_MS, pingDaemon, readEntryNode, UNCACHED } from './node-signs.ts';
 import { fellSilentWith } from './outage-of-loss.ts';
 import { isPbsListing } from './review-lost.ts';
 import { hasSameCause } from './same-cause.ts';
@@ -42,8 +42,6 @@ import { hasSameCause } from './same-cause.ts';
 const POLLED_BY_STATD: readonly Resource[] = ['storages', 'storage', 'lvm', 'zfs'];
 /** The maximum age of the warning signs, once a node has a lost request. */
 const FRESH_SIGN_MS = 2_000;
-/** The maximum age that forces a new request. */
-const UNCACHED = 0;
 
 /** The error for a request that wasn't sent, because it would probably hang. */
 export class WouldHang extends ApiError {

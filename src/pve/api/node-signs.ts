@@ -18,6 +18,8 @@ import { isOverdue } from './metrics-age.ts';
 
 /** How long the responses behind a sign are reused: as long as an ordinary call lasts. */
 export const MAX_SIGN_AGE_MS = 20_000;
+/** The maximum age that forces a new request. */
+export const UNCACHED = 0;
 /** pvestatd waits about this many seconds in each round for a shared storage that it can't reach. */
 const DELAY_PER_UNREACHABLE_SHARE_S = 10;
 
@@ -108,7 +110,7 @@ export async function isStatdStopped(read: GateReader, node: string): Promise<bo
 }
 
 /** Sends a request that needs a worker of pvedaemon and nothing else. Returns the error if no response came. */
-export async function pingDaemon(read: GateReader, node: string, maxAgeMs = 0): Promise<ApiError | undefined> {
+export async function pingDaemon(read: GateReader, node: string, maxAgeMs = UNCACHED): Promise<ApiError | undefined> {
   const outcome = await read({ path: '/nodes/{node}/hosts', params: { node } }, maxAgeMs).catch((thrown: unknown) =>
     toApiError(thrown),
   );

@@ -5,9 +5,9 @@
 
 import type { CurrentFinding } from '../../findings/health-run.ts';
 import { hasPassed } from '../../util/time/has-passed.ts';
-import type { CarriedFinding, CurrentRun, SavedRun } from '../runs.ts';
+import type { CurrentRun, SavedRun } from '../runs.ts';
 import type { FindingChange } from './classify-changes.ts';
-import { isOpenCritical, type PairedRuns } from './paired-runs.ts';
+import { isOpenCritical, type PairedRuns, wasPostponed } from './paired-runs.ts';
 
 type Ages = ReadonlyMap<CurrentFinding, number>;
 
@@ -44,7 +44,6 @@ export function planReminder(
  */
 export function secondsSinceAnnounced({ inBothRuns, now }: PairedRuns, alarms: readonly FindingChange[]): Ages {
   const news = new Set(alarms.map(({ finding }) => finding));
-  const wasPostponed = (old: CarriedFinding): boolean => old.toldAs !== undefined;
   const stillCritical = inBothRuns.filter(
     ([old, finding]) => isOpenCritical(old) && isOpenCritical(finding) && !wasPostponed(old),
   );

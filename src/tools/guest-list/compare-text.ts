@@ -11,7 +11,7 @@
 
 import { REDACTED } from '../../redact/marker.ts';
 import { hasPart, hasValue, withoutWildcards } from '../common/match-settings.ts';
-import type { ComparedColumn } from './compared-columns.ts';
+import { type ComparedColumn, isProxmoxSetting } from './compared-columns.ts';
 import { formOf } from './value-forms.ts';
 
 /**
@@ -62,9 +62,4 @@ function lineEquals(line: string, wanted: string, column: ComparedColumn): boole
 /** Whether the column's texts are options separated by commas, as in `bridge=vmbr0,firewall=1`. */
 function holdsOptions({ name }: ComparedColumn): boolean {
   return formOf(name) === 'options';
-}
-
-/** Whether the column is one of Proxmox's own settings, such as `net0`, and not one that list_guests has made up. */
-function isProxmoxSetting({ scale }: ComparedColumn): boolean {
-  return scale === 'setting';
 }

@@ -18,7 +18,7 @@ import { REDACTED } from '../../redact/marker.ts';
 import { booleanToDigit, mainValueOf } from '../common/match-settings.ts';
 import type { Amount } from './amounts.ts';
 import { containsText, isSameText } from './compare-text.ts';
-import { type ComparedColumn, isProxmoxWord } from './compared-columns.ts';
+import { type ComparedColumn, isProxmoxSetting, isProxmoxWord } from './compared-columns.ts';
 import { type GuestValue, type Item, NONE, NOT_SET, UNKNOWN, type Verdict } from './guest-value.ts';
 
 /** Whether the word is `none`, `not set` or `unknown`, and means a missing value. In `vga=none`, it is a real value instead. */
@@ -27,9 +27,8 @@ export function isKeyword(wanted: string, column: ComparedColumn): boolean {
 }
 
 /** Decides a keyword. It also finds a value of that name, such as the tag `unknown`, or the empty drive `none,media=cdrom`. */
-export function meetsKeyword(value: GuestValue, keyword: string, { scale }: ComparedColumn): Verdict {
-  const isProxmoxSetting = scale === 'setting';
-  const isNamedLikeKeyword = (text: string): boolean => (isProxmoxSetting ? mainValueOf(text) : text) === keyword;
+export function meetsKeyword(value: GuestValue, keyword: string, column: ComparedColumn): Verdict {
+  const isNamedLikeKeyword = (text: string): boolean => (isProxmoxSetting(column) ? mainValueOf(text) : text) === keyword;
   if (someText(value.items, isNamedLikeKeyword)) return true;
   return keyword === UNKNOWN ? value.whyUnknown !== undefined : isUnset(value);
 }

@@ -33,6 +33,11 @@ const PROXMOX_WORDS: ReadonlyMap<string, readonly string[]> = new Map([
   ['vga', ['none']],
 ]);
 
+/** Whether the column is one of Proxmox's own settings, such as `net0`, and not one that list_guests has made up. */
+export function isProxmoxSetting({ scale }: ComparedColumn): boolean {
+  return scale === 'setting';
+}
+
 export function isProxmoxWord(word: string, { name }: ComparedColumn): boolean {
   return PROXMOX_WORDS.get(name)?.includes(word) === true;
 }

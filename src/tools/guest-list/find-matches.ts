@@ -19,7 +19,7 @@ import { poolCoverage, staleInventoryGaps } from '../../pve/inventory/inventory-
 import { membershipOutages } from '../../pve/inventory/outage.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import { applyConditions, type Examined, isRuledOut, type Question, type Search, valuesIn } from './apply-conditions.ts';
-import { compareColumn, costOf } from './compared-columns.ts';
+import { compareColumn, costOf, isProxmoxSetting } from './compared-columns.ts';
 import type { Condition } from './conditions.ts';
 import type { Filters } from './guest-filters.ts';
 import type { Listed, Sort } from './guest-order.ts';
@@ -140,8 +140,7 @@ function requireNumbers(conditions: readonly Condition[], examined: readonly Exa
   for (const condition of conditions) {
     // `limit` is set for `<` and `>`, and its `measure` reads a value as a number.
     const { column, limit, text } = condition;
-    const isProxmoxSetting = column.scale === 'setting';
-    if (limit === undefined || !isProxmoxSetting) continue;
+    if (limit === undefined || !isProxmoxSetting(column)) continue;
     const items = valuesIn(examined, condition).flatMap((value) => value.items);
     const nonNumber = items.find((item) => item !== undefined && limit.measure(item) === undefined);
     if (nonNumber === undefined) continue;

@@ -1,7 +1,7 @@
 import { attempt } from '../../api/attempt.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
-import { lastChangeOf, type PowerFacts } from '../../models/guests/last-change.ts';
-import type { LastChange } from '../../models/guests/power-change.ts';
+import { lastChangeOf } from '../../models/guests/last-change.ts';
+import type { LastChange, PowerFacts } from '../../models/guests/power-change.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { readNodeStatus } from '../../pve/nodes/read-node-status.ts';

@@ -5,22 +5,17 @@
  */
 
 import { privilegesText } from '../../api/requirement.ts';
-import { bySeverity } from '../../findings/priority.ts';
 import { type CheckGap, isUnexpectedGap, sparesLargeCluster } from '../../health/engine/missing-data.ts';
 import { hidesProblem } from '../../health/run/check-gaps.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import { sparesGuests } from './gap-sentences.ts';
+import { sparesGuests, whollyMissingThenSevereFirst } from './gap-sentences.ts';
 
 export function checkGapRows({ checkGaps }: Pick<HealthVerdict, 'checkGaps'>) {
   // Failed nodes are left out, because the answer reports them elsewhere.
   const gaps = checkGaps.filter((gap) => hidesProblem(gap) && !isNodeProblem(gap)).sort(whollyMissingThenSevereFirst);
   return [...groupBy(gaps, causeOf).values()].map(toRow);
-}
-
-function whollyMissingThenSevereFirst(a: CheckGap, b: CheckGap): number {
-  return Number(b.isWhollyMissing) - Number(a.isWhollyMissing) || bySeverity(a.check, b.check);
 }
 
 function causeOf({ missingPrivilege, why }: CheckGap): string {
