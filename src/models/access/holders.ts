@@ -104,7 +104,6 @@ export function holdersOf(facts: AccessFacts, path: string, privilege?: string):
   const everybody = (facts.users ?? []).flatMap((user) => principalsOf(user, facts.now));
   const rank = (holder: Holder): number => (holder.level === 'locked out' ? LOCKED_OUT_RANK : LEVEL_RANK[holder.level]);
   return everybody
-    .filter(({ id }) => privilege === undefined || resolution.privileges(id, path).has(privilege))
     .flatMap((principal) => holderAt(resolution, principal, path, privilege) ?? [])
     .sort((a, b) => rank(a) - rank(b) || b.privileges.length - a.privileges.length || byText(a.principal, b.principal));
 }
@@ -128,10 +127,11 @@ export function rightsOf(facts: AccessFacts, user: AccessUser): readonly Holder[
 /**
  * Describes a principal's access to a path. Returns undefined if it has neither a relevant privilege nor NoAccess there.
  *
- * @param askedPrivilege counts as relevant, whatever the path
+ * @param askedPrivilege counts as relevant, whatever the path. A principal without it gets undefined.
  */
 function holderAt(resolution: Resolution, principal: Principal, path: string, askedPrivilege?: string): Holder | undefined {
   const propagatesByPrivilege = resolution.privileges(principal.id, path);
+  if (askedPrivilege !== undefined && !propagatesByPrivilege.has(askedPrivilege)) return undefined;
   const relevant = [...propagatesByPrivilege.keys()]
     .filter((name) => isRelevant(name, path) || name === askedPrivilege)
     .sort(byText);

@@ -46,7 +46,7 @@ export function addressesOf(facts: GuestFacts, family?: Family): GuestValue {
   const isFamilyAutomatic = family !== undefined && automaticMethods.length > 0;
   const areAllKnown = hasGuestAnswered || (areAllConfigured && !isFamilyAutomatic);
   return {
-    cell: addressCellOfGuest(facts),
+    cell: addressCellOfGuest(facts, network),
     // A condition of `where=` compares these.
     items: ips.length === 0 && areAllKnown ? [NO_ADDRESS] : ips,
     // `ip=dhcp` finds a card that uses DHCP, and `ip=none` a guest whose only addresses are on interfaces such as docker0.
@@ -67,8 +67,7 @@ function listAutomaticMethods(nics: readonly GuestNic[], family: Family | undefi
   return settings.filter((setting) => setting === 'dhcp' || setting === 'auto');
 }
 
-function addressCellOfGuest(facts: GuestFacts): readonly string[] {
-  const network = networkOf(facts);
+function addressCellOfGuest(facts: GuestFacts, network: Network): readonly string[] {
   const labels = network.addresses.map((address) => labelAddress(address, network));
   if (hasOnlyInternalAddresses(network)) return ['none on its cards (reported)', ...labels];
   return completeCell(labels, network.nics, facts);
