@@ -331,10 +331,10 @@ describe('an entry of an earlier release', () => {
   });
 
   test.each([
-    [{ isDown: true, nodes: ['pve1'] }, ['B13', 'B13 100', 'B13 pve1']],
-    [{ kind: 'timeout', nodes: ['pve2'] }, ['B13', 'B13 pve2']],
-    [{ kind: 'timeout' }, ['B13', 'B13 100', 'B13 pve1', 'B13 pve2']],
-    [{ skipped: 'unobtainable' }, []],
+    [{ cause: 'down', nodes: ['pve1'] }, ['B13', 'B13 100', 'B13 pve1']],
+    [{ cause: 'failed', kind: 'timeout', nodes: ['pve2'] }, ['B13', 'B13 pve2']],
+    [{ cause: 'failed', kind: 'timeout' }, ['B13', 'B13 100', 'B13 pve1', 'B13 pve2']],
+    [{ cause: 'unobtainable' }, []],
   ])("isn't dropped while its findings may only be out of sight (%j)", async (gap, kept) => {
     checks = [disks()];
     checkGaps = [{ check: checks[0], why: 'w', ...gap }];

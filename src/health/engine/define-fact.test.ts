@@ -18,22 +18,32 @@ describe('toFactGaps', () => {
       hidden: [{ what: 'guests', privilege: 'VM.Audit', path: '/vms' }],
     });
     expect(factGaps.map((factGap) => ({ ...factGap, why: String(factGap.why) }))).toEqual([
-      { why: 'needs Sys.Audit on /nodes/n1', missingPrivilege: { privilege: 'Sys.Audit', path: '/nodes/n1' }, nodes: ['n1'] },
-      { why: 'node n2: no answer', nodes: ['n2'], places: [{ node: 'n2' }], kind: 'timeout' },
       {
+        why: 'needs Sys.Audit on /nodes/n1',
+        cause: 'denied',
+        missingPrivilege: { privilege: 'Sys.Audit', path: '/nodes/n1' },
+        nodes: ['n1'],
+      },
+      { why: 'node n2: no answer', nodes: ['n2'], places: [{ node: 'n2' }], cause: 'failed', kind: 'timeout' },
+      {
+        cause: 'failed',
         why: 's: Not active',
         storageProblem: expect.objectContaining({ message: 'Not active.' }),
         nodes: ['n2'],
         places: [{ node: 'n2', storage: 's' }],
         kind: 'unreachable',
       },
-      { why: 'reading guests needs VM.Audit on /vms', missingPrivilege: { privilege: 'VM.Audit', path: '/vms' } },
+      {
+        why: 'reading guests needs VM.Audit on /vms',
+        cause: 'denied',
+        missingPrivilege: { privilege: 'VM.Audit', path: '/vms' },
+      },
     ]);
   });
 
   test('unknown coverage counts as a gap, too', () => {
     expect(toFactGaps({ problems: [], coverage: 'unknown', hidden: [], why: ['entries on /pool/x'] })).toEqual([
-      { why: 'entries on /pool/x' },
+      { cause: 'incomplete', why: 'entries on /pool/x' },
     ]);
     expect(toFactGaps({ problems: [], coverage: 'complete', hidden: [] })).toEqual([]);
   });
@@ -44,6 +54,6 @@ describe('toFactGaps', () => {
       coverage: 'partial',
       hidden: [],
     });
-    expect(lack).toMatchObject({ skipped: 'not-applicable' });
+    expect(lack).toMatchObject({ cause: 'not-applicable' });
   });
 });

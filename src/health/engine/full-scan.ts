@@ -17,7 +17,7 @@ async function whyNotAllRead(context: ReadContext, fact: GuestFact, advice: stri
   const ranOutOfTime = stoppedAfter !== undefined;
   const isComplete = !ranOutOfTime && all.every((guest) => isInVmidRange(guest, context));
   const why = `only ${readCount} of ${all.length} guests could be read in one call: ${advice}`;
-  return isComplete ? undefined : { why, isLate: ranOutOfTime ? true : undefined };
+  return isComplete ? undefined : { cause: ranOutOfTime ? 'late' : 'incomplete', why };
 }
 
 /**
@@ -26,7 +26,7 @@ async function whyNotAllRead(context: ReadContext, fact: GuestFact, advice: stri
  */
 export async function readFullScan(context: ReadContext, configurations: GuestFact): Promise<Fact<true>> {
   if (context.vmid !== undefined)
-    return missingFact({ why: 'only one guest was checked; omit vmid= to compare guests', skipped: 'not-applicable' });
+    return missingFact({ why: 'only one guest was checked; omit vmid= to compare guests', cause: 'not-applicable' });
   const shortfall = await whyNotAllRead(context, configurations, context.advice.fullScan);
   return shortfall === undefined ? { data: true, factGaps: [] } : missingFact(shortfall);
 }
@@ -43,15 +43,15 @@ export async function readEveryFirewall(
 ): Promise<Fact<{ readonly unreachable: readonly number[] }>> {
   const { node, vmid, base, advice } = context;
   if (node !== undefined || vmid !== undefined)
-    return missingFact({ why: "needs every guest's firewall rules; leave out node= and vmid=", skipped: 'not-applicable' });
+    return missingFact({ why: "needs every guest's firewall rules; leave out node= and vmid=", cause: 'not-applicable' });
   const shortfall = await whyNotAllRead(context, rules, advice.everyFirewall);
   if (shortfall !== undefined) return missingFact(shortfall);
   const { problems } = (await context.once(scanGuests)).resultOf(rules);
   // Copy only the reason and the privilege. The error itself is reported with the guests' firewall rules.
-  const unread = problemFactGaps(problems).map(({ why, missingPrivilege }) => ({
-    why: `needs every guest's firewall rules; ${why}`,
-    missingPrivilege,
-  }));
+  const unread = problemFactGaps(problems).map(({ why: reason, missingPrivilege }): FactGap => {
+    const why = `needs every guest's firewall rules; ${reason}`;
+    return missingPrivilege === undefined ? { cause: 'incomplete', why } : { cause: 'denied', why, missingPrivilege };
+  });
   const factGaps = [...toFactGaps(base.guests), ...unread];
   if (factGaps.length > 0) return missingFact(...factGaps);
   const readable = new Set(readableGuests(base.inventory));

@@ -44,18 +44,18 @@ export function collectResult(fact: GuestFact, reader: GuestReader, page: Scanne
   const why = `${fact.what} were read for ${succeeded} of ${applicableGuests.length} guests`;
   // The budget counts every guest, whether or not the fact applies to it.
   const triedGuests = triedDetails.length + page.guestFailures.length;
-  const { isLate, isByDesign } = whyUntried({ triedGuests, budgetedGuests: budget?.limits.get(fact) ?? 0 });
-  const gap: FactGap = { why, skipped: 'budget', guests: untried.length, vmids: untried, isLate, isByDesign };
+  const cause = whyUntried({ triedGuests, budgetedGuests: budget?.limits.get(fact) ?? 0 });
+  const gap: FactGap = { cause, why, guests: untried.length, vmids: untried };
   return { details, problems, untriedGaps: [gap] };
 }
 
-function whyUntried(counts: { triedGuests: number; budgetedGuests: number }): Pick<FactGap, 'isLate' | 'isByDesign'> {
+function whyUntried(counts: { triedGuests: number; budgetedGuests: number }) {
   // The scan tried fewer guests than the budget allowed, so time must have run out.
-  if (counts.triedGuests < counts.budgetedGuests) return { isLate: true };
+  if (counts.triedGuests < counts.budgetedGuests) return 'late-guests';
   // The budget left them out on purpose, to spare a large cluster.
-  if (counts.budgetedGuests > 0) return { isByDesign: true };
+  if (counts.budgetedGuests > 0) return 'spared';
   // No guests were budgeted. That doesn't count as sparing a large cluster: one without quorum gets this, however small it is.
-  return {};
+  return 'no-budget';
 }
 
 /** Lists the page's failed reads: of the fact, of the facts that it depends on, and of whole guests. */

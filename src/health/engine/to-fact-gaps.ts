@@ -17,10 +17,13 @@ export function toFactGaps(gaps: Gaps): readonly FactGap[] {
   const factGaps: FactGap[] = [
     ...gaps.problems.map(toFactGap),
     // An entry in `hidden` names the data (`what`), and the privilege and path that it needs.
-    ...gaps.hidden.map(({ what, ...missingPrivilege }) => ({
-      why: `reading ${what} needs ${requirementText(missingPrivilege)}`,
-      missingPrivilege,
-    })),
+    ...gaps.hidden.map(
+      ({ what, ...missingPrivilege }): FactGap => ({
+        cause: 'denied',
+        why: `reading ${what} needs ${requirementText(missingPrivilege)}`,
+        missingPrivilege,
+      }),
+    ),
   ];
   if (gaps.coverage === 'complete') return factGaps;
   // The data is incomplete. The gaps above account for that, unless there are none or the reader gave further reasons.
@@ -33,7 +36,8 @@ function gapForOtherReasons(gaps: Gaps): FactGap {
   const why = gaps.why?.join('; ') ?? "this token can't see all of it";
   // If every reason is one of this program's own limits, the data is missing by design.
   const areAllOwnLimits = gaps.why?.every((clause) => isLimit(gaps, clause));
-  return { why, isByDesign: areAllOwnLimits ? true : undefined, isLate: gaps.isLate };
+  if (gaps.isLate) return { cause: 'late', why };
+  return { cause: areAllOwnLimits ? 'limit' : 'incomplete', why };
 }
 
 /** Converts one failed read to a gap. */
@@ -42,9 +46,10 @@ export function toFactGap(problem: ReadProblem): FactGap {
   const nodes = node === undefined ? undefined : [node];
   if (problem.needs !== undefined) return denied(problem.needs, nodes);
   // The release lacks the feature, or the cluster doesn't use it. That counts as skipped, and not as a failure.
-  if (isNotApplicable(problem)) return { why: 'not available in this release or cluster', nodes, skipped: 'not-applicable' };
+  if (isNotApplicable(problem)) return { why: 'not available in this release or cluster', nodes, cause: 'not-applicable' };
   const words = asClause(problem.message);
-  const factGap = {
+  const factGap: FactGap = {
+    cause: 'failed',
     why: words,
     nodes,
     places: [problem.where],
@@ -58,5 +63,5 @@ export function toFactGap(problem: ReadProblem): FactGap {
 
 /** Builds the gap for data that the token lacks a privilege for. */
 export function denied(missingPrivilege: Requirement, nodes?: readonly string[]): FactGap {
-  return { why: `needs ${requirementText(missingPrivilege)}`, missingPrivilege, nodes };
+  return { cause: 'denied', why: `needs ${requirementText(missingPrivilege)}`, missingPrivilege, nodes };
 }

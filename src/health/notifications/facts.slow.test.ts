@@ -47,7 +47,7 @@ test('a journal without an attempt resolves nothing', async () => {
 });
 
 test('without the journal, only an older node is checked', async () => {
-  expect(await read(h.as('auditor'), [])).toMatchObject({ data: undefined, factGaps: [{ skipped: 'unobtainable' }] });
+  expect(await read(h.as('auditor'), [])).toMatchObject({ data: undefined, factGaps: [{ cause: 'unobtainable' }] });
   const older = await openHarness({ ...SMALL, release: '9.2.11' });
   onTestFinished(() => older.close());
   expect(await read(older, [])).toEqual({ data: { failures: [], isConclusive: true }, factGaps: [] });

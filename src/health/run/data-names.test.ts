@@ -18,14 +18,14 @@ test.each<[Partial<CheckGap>[], string[]]>([
   [[{ isWhollyMissing: true, nodes: ['n1'] }], ['disks']],
   [[{ nodes: ['n1'] }, { nodes: ['n2', 'n1'] }], ['disks (n1, n2)']],
   [[{ nodes: ['n1'], places: [{ node: 'n1', storage: 'nas' }] }], ['disks (nas)']],
-  [[{ missingPrivilege: { privilege: 'VM.Audit', path: '/vms/200' } }], ['disks (guest 200)']],
+  [[{ cause: 'denied', missingPrivilege: { privilege: 'VM.Audit', path: '/vms/200' } }], ['disks (guest 200)']],
   [[{ places: datastore('cold') }, { places: datastore('usb'), what: 'snapshots' }], ['2 datastores (cold, usb)']],
   [[{ places: datastore('main') }, { places: datastore('main', 'b') }], ['2 datastores (main on a, main on b)']],
 ])('data that is missing in %j is named with its places', (gaps, names) => {
   expect(missingDataNames(gaps.map(gap))).toEqual(names);
 });
 
-test.each<Partial<CheckGap>>([{}, { missingPrivilege: { privilege: 'VM.Audit', path: '/vms' } }])(
+test.each<Partial<CheckGap>>([{}, { cause: 'denied', missingPrivilege: { privilege: 'VM.Audit', path: '/vms' } }])(
   'no places are named if the data may be missing elsewhere too: %j',
   (anywhere) => {
     expect(missingDataNames([gap({ nodes: ['n1'] }), gap(anywhere)])).toEqual(['some disks']);
@@ -49,5 +49,7 @@ test.each([
   ['/vms/100', ['/vms/100', '/vms/101']],
   ['/storage/nas', ['/storage/nas']],
 ])('a gap of two guests that lacks a privilege on %s lacks it on %j', (path, paths) => {
-  expect(listDeniedPaths(gap({ missingPrivilege: { privilege: 'VM.Audit', path }, vmids: [100, 101] }))).toEqual(paths);
+  expect(listDeniedPaths(gap({ cause: 'denied', missingPrivilege: { privilege: 'VM.Audit', path }, vmids: [100, 101] }))).toEqual(
+    paths,
+  );
 });

@@ -158,14 +158,14 @@ function doubtsOf(targets, factGaps) {
 
 test('data that time ran out for adds a doubt, and data beyond the budget adds none', () => {
   const gaps = [
-    { why: 'time ran out', skipped: 'budget', vmids: [100], isLate: true },
-    { why: 'too many guests', skipped: 'budget', vmids: [101] },
+    { why: 'time ran out', cause: 'late-guests', vmids: [100] },
+    { why: 'too many guests', cause: 'no-budget', vmids: [101] },
   ];
   expect(doubtsOf([{ vmid: 100 }, { vmid: 101 }], gaps)).toEqual([expect.stringMatching(DOUBT), undefined]);
 });
 
 test('neither an info nor an alarm that nothing can excuse gets a doubt', () => {
-  const timedOut = { data: [], factGaps: [{ why: 'got timeout', kind: 'timeout' }] };
+  const timedOut = { data: [], factGaps: [{ why: 'got timeout', cause: 'failed', kind: 'timeout' }] };
   const facts = Object.fromEntries(FACT_NAMES.map((name) => [name, timedOut]));
   const findings = ['warning', 'info'].map((severity) => ({ on: { vmid: 100 }, evidence: '', severity }));
   const areInDoubt = (id: string) => addDoubts(checkOf(id), findings, facts).map(({ doubt }) => doubt !== undefined);
@@ -182,7 +182,12 @@ test('the work grows with the number of guests, and not with its square', () => 
       return vmid;
     },
   });
-  const gaps = guests.map(({ vmid }) => ({ why: 'got timeout', kind: 'timeout', places: [countingPlace(vmid)] }));
+  const gaps = guests.map(({ vmid }) => ({
+    why: 'got timeout',
+    cause: 'failed',
+    kind: 'timeout',
+    places: [countingPlace(vmid)],
+  }));
   expect(doubtsOf([...guests, ...guests.map(() => CLUSTER)], gaps)).not.toContain(undefined);
   expect(lookups).toBeLessThan(10 * guests.length);
 });

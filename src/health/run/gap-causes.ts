@@ -13,9 +13,7 @@ import { type FactName, factDefinitionOf } from '../all-facts.ts';
 import type { CheckGap } from '../engine/missing-data.ts';
 
 /** A gap in a single place: a node, storage, guest, server or datastore. */
-export interface PlacedGap extends CheckGap {
-  readonly where: Where;
-}
+export type PlacedGap = CheckGap & { readonly where: Where };
 
 /** Returns a copy of the gap for each of its places. A gap that names none gets an empty `where`. */
 export function splitByPlace(gap: CheckGap): readonly PlacedGap[] {
@@ -45,7 +43,7 @@ export function explainsGap({ check, finding: { on, fault, stopsWrites }, severi
       return isInCluster;
     case CHECK.nodeOffline:
       // All that is missing because the node is down.
-      return mayBeSameNode && gap.isDown === true;
+      return mayBeSameNode && gap.cause === 'down';
     case CHECK.serviceFailed:
     case CHECK.coreServiceStopped:
       // Anything on the node, but only if the API needs that service (`fault`): pvedaemon counts, and postfix doesn't.
@@ -77,7 +75,7 @@ export function explainsGap({ check, finding: { on, fault, stopsWrites }, severi
       return gap.check.area === 'ceph' || (isTimeoutOnNode && gap.check.area !== 'disks');
     case CHECK.pbsUnreadable:
       // That backup server's data, any data for which a backup server's token lacks a privilege, and the backups on servers.
-      return on.server === server || gap.missingServerPrivilege !== undefined || (hasNoOwnError && isGapIn('serverBackups', gap));
+      return on.server === server || gap.cause === 'server-denied' || (hasNoOwnError && isGapIn('serverBackups', gap));
     case CHECK.datastoreUnusable:
     case CHECK.datastoreInMaintenance:
       // That datastore's data. A gap can name a namespace too, as in `main/office`.

@@ -6,17 +6,13 @@
 import type { Where } from '../../api/reading.ts';
 import { type Requirement, requirementText } from '../../api/requirement.ts';
 import type { GapReason } from '../../findings/health-run.ts';
-import type { CheckGap } from '../engine/missing-data.ts';
+import { type CheckGap, standingOf } from '../engine/missing-data.ts';
 
 /** How saved reports spell each reason for skipping. Runs are compared by these words, so they must not change. */
-const SAVED_SKIP_REASONS: Readonly<Record<NonNullable<CheckGap['skipped']>, string>> = {
-  budget: 'budget',
-  off: 'off',
-  'not-in-overview': 'spared',
-  unobtainable: 'unable',
-  'not-applicable': 'asked',
-  absent: 'absent',
-};
+function savedSkipReason(gap: CheckGap): string | undefined {
+  const chosen = gap.cause === 'not-in-overview' ? 'spared' : gap.cause;
+  return { wanted: undefined, budget: 'budget', chosen, unobtainable: 'unable', inapplicable: 'asked' }[standingOf(gap)];
+}
 
 /**
  * Returns a gap's reasons, one for each place, with ids by which two runs can be compared:
@@ -26,15 +22,8 @@ const SAVED_SKIP_REASONS: Readonly<Record<NonNullable<CheckGap['skipped']>, stri
  *     guest agents (off)                  the data was skipped
  *     certificates                        none of these, so `isExact` is false
  */
-export function reasonsOf({
-  why,
-  what = 'data',
-  missingPrivilege,
-  nodes,
-  places,
-  skipped,
-  helpedBy,
-}: CheckGap): readonly GapReason[] {
+export function reasonsOf(gap: CheckGap): readonly GapReason[] {
+  const { why, what = 'data', missingPrivilege, nodes, places, helpedBy } = gap;
   const words = String(why);
   if (missingPrivilege !== undefined) {
     const id = `${what} needs ${requirementText(missingPrivilege)}`;
@@ -43,8 +32,9 @@ export function reasonsOf({
   const gapPlaces = places ?? nodes?.map((node) => ({ node }));
   if (gapPlaces !== undefined)
     return gapPlaces.map((where) => ({ id: `${what} @ ${placeKey(where)}`, isExact: true, words, what, ...hostOf(where) }));
+  const skipped = savedSkipReason(gap);
   // `helpedBy` is a privilege that would show the data in another way.
-  if (skipped !== undefined) return [{ id: `${what} (${SAVED_SKIP_REASONS[skipped]})`, isExact: true, words, what, helpedBy }];
+  if (skipped !== undefined) return [{ id: `${what} (${skipped})`, isExact: true, words, what, helpedBy }];
   return [{ id: what, isExact: false, words, what, helpedBy }];
 }
 

@@ -41,11 +41,11 @@ export function weakestExplanation(spotGaps: readonly IdentifiedGap[], verdict: 
 
 function findExplanation(gap: PlacedGap, category: string, verdict: Verdict): Explanation {
   // The owner has switched the read off, or its node is known to be down.
-  if (gap.skipped === 'off' || gap.isDown === true) return 'explained';
+  if (gap.cause === 'off' || gap.cause === 'down') return 'explained';
   // No finding explains a privilege that the cluster's token lacks: the data would be hidden anyway.
-  if (gap.missingPrivilege !== undefined) return 'none';
+  if (gap.cause === 'denied') return 'none';
   // Time ran out before all backups or disks were read. The next report begins with those that are left.
-  const isPostponed = gap.isLate === true && gap.nodes === undefined && (category === 'backups' || category === 'disks');
+  const isPostponed = gap.cause === 'late' && gap.nodes === undefined && (category === 'backups' || category === 'disks');
   if (isPostponed) return 'explained';
   if (category === 'backups' && isJudgedByLogs(gap.where, verdict.logged)) return 'explained';
   return explanationByFindings(gap, verdict);

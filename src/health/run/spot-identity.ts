@@ -20,7 +20,7 @@ import { WHOLE_NODE } from '../../findings/health-run.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { FactName, HealthFacts } from '../all-facts.ts';
 import { findingName } from '../backup-server/check.ts';
-import { type CheckGap, hasFailed } from '../engine/missing-data.ts';
+import { type CheckGap, hasFailed, refusedPrivilegeOf, standingOf } from '../engine/missing-data.ts';
 import { INVENTORY } from './data-names.ts';
 import { isGapIn, type PlacedGap, splitByPlace } from './gap-causes.ts';
 
@@ -60,15 +60,15 @@ export function vitalCategoryOf(gap: CheckGap): string | undefined {
 function canHideAlarm(gap: CheckGap): boolean {
   if (gap.check.severity === 'info') return false;
   // Data that was skipped on purpose counts only if the settings switched it off.
-  if (gap.skipped !== undefined) return gap.skipped === 'off';
-  const missingPrivilege = gap.missingPrivilege ?? gap.missingServerPrivilege;
+  if (standingOf(gap) !== 'wanted') return gap.cause === 'off';
+  const missingPrivilege = refusedPrivilegeOf(gap);
   // A missing privilege counts, unless the recommended token lacks it too or this token is limited to some guests on purpose.
   if (missingPrivilege !== undefined) return !isExpectedGap({ needs: missingPrivilege });
   // Data from guest agents doesn't count: whether an agent answers is up to its guest.
   if (isGapIn('agents', gap) || isGapIn('fileSystems', gap)) return false;
   if (gap.kind === 'not-found') return !canExpire(gap);
   // The read failed or was refused, or its node is down.
-  return hasFailed(gap) || gap.kind === 'forbidden' || gap.isDown === true;
+  return hasFailed(gap) || gap.kind === 'forbidden' || gap.cause === 'down';
 }
 
 /**
@@ -88,9 +88,9 @@ function identifySpot(gap: PlacedGap, area: string, facts: HealthFacts): SpotIde
   const dataName = vitalCategory ?? gap.what ?? INVENTORY;
 
   // A privilege is missing. All that it hides makes one spot, either on the cluster or on the backup servers as a whole.
-  const privilege = (gap.missingPrivilege ?? gap.missingServerPrivilege)?.privilege;
+  const privilege = refusedPrivilegeOf(gap)?.privilege;
   if (privilege !== undefined) {
-    const on = gap.missingPrivilege === undefined ? { name: 'backup server' } : CLUSTER;
+    const on = gap.cause === 'server-denied' ? { name: 'backup server' } : CLUSTER;
     return { on, fault: privilege, title: `${dataName} without ${privilege}` };
   }
 
@@ -104,8 +104,8 @@ function identifySpot(gap: PlacedGap, area: string, facts: HealthFacts): SpotIde
 }
 
 /** Returns the node whose failure to respond caused the gap, if any. */
-function findSilentNode({ isDown, kind, where, outage }: PlacedGap): string | undefined {
-  return isDown === true || kind === 'node-unreachable' ? where.node : outage?.node;
+function findSilentNode({ cause, kind, where, outage }: PlacedGap): string | undefined {
+  return cause === 'down' || kind === 'node-unreachable' ? where.node : outage?.node;
 }
 
 /** Returns the backup server, storage or node that a blind spot is on. Only vital data is told apart by storage. */

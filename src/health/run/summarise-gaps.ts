@@ -5,8 +5,7 @@
  *     checks    nodes   run      why
  *     C01-C04   pve3    partly   pve3 is offline
  *
- * `gap.what` names the data. As for the cause, `kind` is the error if a request failed, `isDown` means that the node is down, and
- * `skipped` says why the data wasn't asked for.
+ * `gap.what` names the data, and `gap.cause` says why it is missing.
  */
 
 import { compareNatural } from '../../answer/sort-key.ts';
@@ -15,7 +14,7 @@ import { privilegesText, type Requirement, requirementText } from '../../api/req
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { unique } from '../../util/collections/unique.ts';
-import { type CheckGap, cannotBeHad } from '../engine/missing-data.ts';
+import { type CheckGap, cannotBeHad, errorKindOf } from '../engine/missing-data.ts';
 import { missingDataNames } from './data-names.ts';
 import { idRanges } from './id-ranges.ts';
 
@@ -41,9 +40,9 @@ export function summariseCheckGaps(
 
 /** Returns the failed reads behind a gap, one for each node. */
 function toReadProblems(gap: CheckGap): ReadProblem[] {
-  const { missingPrivilege, kind, skipped, nodes, why, storageProblem } = gap;
-  const isFailedRead = kind !== undefined && missingPrivilege === undefined && skipped === undefined;
-  if (!isFailedRead) return [];
+  const { nodes, why, storageProblem } = gap;
+  const kind = errorKindOf(gap);
+  if (kind === undefined) return [];
   // A storage's failure is reported as its own, unless its whole node is unreachable.
   if (storageProblem?.where.node !== undefined && kind !== 'node-unreachable') return [storageProblem];
   const places = nodes?.map((node) => ({ node })) ?? [{}];
@@ -62,9 +61,7 @@ function groupByPrivileges(
   alreadyReported: readonly Hidden[],
 ): readonly Hidden[] {
   const reportedPrivileges = new Set(alreadyReported.map(requirementText));
-  const denied = checkGaps.flatMap(({ missingPrivilege, ...gap }) =>
-    missingPrivilege === undefined ? [] : [{ ...gap, missingPrivilege }],
-  );
+  const denied = checkGaps.filter((gap) => gap.cause === 'denied');
   const unreported = denied.filter(({ missingPrivilege }) => !reportedPrivileges.has(requirementText(missingPrivilege)));
   const gapsPerKindOfData = [...groupBy(unreported, ({ what }) => what).values()];
   // If certificates and services both need only Sys.Audit, their gaps form one group with one label.
@@ -75,7 +72,7 @@ function groupByPrivileges(
   });
 }
 
-type DeniedGap = CheckGap & { readonly missingPrivilege: Requirement };
+type DeniedGap = Extract<CheckGap, { cause: 'denied' }>;
 
 /** Returns a key that is equal for lists of gaps that lack the same privileges, on whichever paths. */
 function privilegesKey(gaps: readonly DeniedGap[]): string {
@@ -99,8 +96,8 @@ export function withFallbackReason(clause: string, gaps: Gaps): Gaps {
 }
 
 /** Whether the answer's outages, problems or missing privileges already give the reason. */
-export function isReportedElsewhere({ missingPrivilege, kind, isDown }: CheckGap): boolean {
-  return isDown === true || missingPrivilege !== undefined || kind !== undefined;
+export function isReportedElsewhere({ cause, kind }: CheckGap): boolean {
+  return cause === 'down' || cause === 'denied' || kind !== undefined;
 }
 
 /** Builds the table of checks that didn't run, or ran only in part, with one row for each reason and extent. */

@@ -13,7 +13,7 @@ import { toFactGaps } from '../engine/to-fact-gaps.ts';
 /** Stands in for a fact that must not be read. A check that needs it doesn't run, and the gap counts as skipped on purpose. */
 export const NOT_READ: Fact<never> = {
   data: undefined,
-  factGaps: [{ why: 'not needed for this answer', skipped: 'not-applicable' }],
+  factGaps: [{ why: 'not needed for this answer', cause: 'not-applicable' }],
 };
 
 /**
@@ -26,7 +26,7 @@ export const NOT_READ: Fact<never> = {
 export function poolFacts(byNode: ReadonlyMap<string, TracedDependencies>, gaps: Gaps = NO_GAPS): Partial<HealthFacts> {
   const failedReads = toFactGaps(gaps)
     .filter(hasFailed)
-    .map(({ why, kind, about }): FactGap => ({ why, kind, about, skipped: 'not-applicable' }));
+    .map(({ why, kind, about }): FactGap => ({ why, kind, about, cause: 'failed-before' }));
   const withoutData = failedReads.length === 0 ? NOT_READ : { data: undefined, factGaps: failedReads };
   function factOf<T>(pick: (nodeLayout: TracedDependencies['nodeLayout']) => T | undefined): Fact<PerNode<T>> {
     const entries = [...byNode].flatMap(([node, { nodeLayout }]) => {

@@ -10,7 +10,7 @@ import { linksAmong } from '../../findings/causes.ts';
 import type { CheckFinding, CheckInfo } from '../../findings/check.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import type { FactName } from '../../health/all-facts.ts';
-import type { CheckGap } from '../../health/engine/missing-data.ts';
+import { type CheckGap, isInapplicable } from '../../health/engine/missing-data.ts';
 import { toFactGaps } from '../../health/engine/to-fact-gaps.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import type { SubjectExamination } from '../../health/subject/examine-subject.ts';
@@ -99,14 +99,9 @@ function poolCheckGaps({ dependencyGaps }: SubjectExamination): readonly CheckGa
   );
 }
 
-/** Whether the data was skipped because it doesn't apply to this call, release or cluster. */
-function isInapplicable({ skipped }: CheckGap): boolean {
-  return skipped === 'not-applicable';
-}
-
 /** get_guest marks some data as left to check_health. This is check_health's answer, so such data counts as unobtainable. */
 function withoutReferralToCheckHealth(gap: CheckGap): CheckGap {
-  return gap.skipped === 'not-in-overview' ? { ...gap, skipped: 'unobtainable' } : gap;
+  return gap.cause === 'not-in-overview' ? { ...gap, cause: 'unobtainable' } : gap;
 }
 
 function findingKey({ check, finding }: CheckFinding): string {

@@ -12,7 +12,7 @@ import type { Call } from '../../pve/api/call.ts';
 
 /** Returns why this call can't read the journal, if its checks would have read it. */
 function whyNoJournal({ facts }: Examination): string | undefined {
-  return facts.journal.factGaps.find(({ skipped }) => skipped === 'absent')?.why.toString();
+  return facts.journal.factGaps.find(({ cause }) => cause === 'absent')?.why.toString();
 }
 
 /** Reports an unread journal as an unexpected gap, if `check=` names a check that needs it. Otherwise returns undefined. */

@@ -8,7 +8,7 @@
 
 import { shortId } from '../../findings/check.ts';
 import type { Check } from '../../health/engine/define-check.ts';
-import type { CheckGap } from '../../health/engine/missing-data.ts';
+import { type CheckGap, isLate } from '../../health/engine/missing-data.ts';
 import { comparisonOf } from '../../health/run/comparing-checks.ts';
 import type { Examination, HealthRequest } from '../../health/run/examine.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -37,7 +37,7 @@ export function lateSteps(
   const hasUnreadBackups = facts.backups.data?.server.stoppedAfter !== undefined;
   // Unread backups get a suggestion of their own below, so their checks are left out here.
   const lateGaps = verdict.checkGaps
-    .filter(({ isLate, check }) => isLate === true && !onNextPage.some(({ id }) => id === check.id))
+    .filter((gap) => isLate(gap) && !onNextPage.some(({ id }) => id === gap.check.id))
     .filter(({ check }) => !hasUnreadBackups || check.area !== 'backups');
   const backupSteps = hasUnreadBackups ? [suggestCall('check_backup_coverage', "reads every guest's backups, page by page")] : [];
   const smallerCalls = narrowerScopes(lateGaps, requestedChecks, scope);

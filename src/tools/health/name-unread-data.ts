@@ -20,7 +20,7 @@ const MAX_NAMED = 2;
 /** Names the nodes, guests and storages that weren't read at all, and then the kinds of data that are missing elsewhere. */
 export function namePlacesAndData(gaps: readonly CheckGap[]): string {
   const places = nameUnreadPlaces(gaps);
-  const isOfWholeNodeOrStorage = (gap: CheckGap): boolean => gap.isDown === true || unreadStorageOf(gap) !== undefined;
+  const isOfWholeNodeOrStorage = (gap: CheckGap): boolean => gap.cause === 'down' || unreadStorageOf(gap) !== undefined;
   const dataGaps = gaps.filter((gap) => !isOfWholeNodeOrStorage(gap));
   const concernsAllNodes = ({ nodes }: CheckGap): boolean => nodes === undefined;
   if (places.length > 0 || dataGaps.some(concernsAllNodes)) return joinNames([...places, ...nameMissingData(dataGaps)]);
@@ -30,7 +30,7 @@ export function namePlacesAndData(gaps: readonly CheckGap[]): string {
 }
 
 function nameUnreadPlaces(gaps: readonly CheckGap[]): readonly string[] {
-  const downNodeGaps = gaps.filter(({ isDown }) => isDown);
+  const downNodeGaps = gaps.filter(({ cause }) => cause === 'down');
   const nodes = downNodeGaps.length === 0 ? [] : [nameNodes(downNodeGaps)];
   const guests = nameMissingData(gaps.filter(countsUnreadGuests));
   const storages = gaps.flatMap((gap) => placeName({ storage: unreadStorageOf(gap) }) ?? []);

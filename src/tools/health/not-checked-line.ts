@@ -9,16 +9,15 @@
 import { formatDuration, inSentence } from '../../answer/units.ts';
 import { clearerName } from '../../answer/unread-words.ts';
 import type { ExpectedGap } from '../../api/reading.ts';
-import { type CheckGap, isUnexpectedGap } from '../../health/engine/missing-data.ts';
+import { type CheckGap, isInapplicable, isUnexpectedGap, standingOf } from '../../health/engine/missing-data.ts';
 import { UNKNOWN_RULES } from '../../health/run/check-gaps.ts';
 import { INVENTORY, missingDataNames, namePartOf } from '../../health/run/data-names.ts';
 import type { TokenScope } from '../../pve/inventory/token-scope.ts';
 import { unique } from '../../util/collections/unique.ts';
 
 export const OUTSIDE_SCOPE = 'the rest of the cluster';
-const lacksPrivilege = ({ missingPrivilege }: CheckGap): boolean => missingPrivilege !== undefined;
-const isInapplicable = ({ skipped }: CheckGap): boolean => skipped === 'not-applicable';
-const isLeftToCheckHealth = ({ skipped }: CheckGap): boolean => skipped === 'not-in-overview';
+const lacksPrivilege = ({ cause }: CheckGap): boolean => cause === 'denied';
+const isLeftToCheckHealth = ({ cause }: CheckGap): boolean => cause === 'not-in-overview';
 
 /** @param tokenScope set if the token is limited to some pools or guests */
 export function listNotChecked(checkGaps: readonly CheckGap[], tokenScope: TokenScope | undefined): readonly ExpectedGap[] {
@@ -77,12 +76,12 @@ function describeShortestReach(gaps: readonly CheckGap[]): readonly ExpectedGap[
  * read, or else `some certificates`. Other data gets its reason in brackets, unless the gap lists `places`.
  */
 function describeMissingData(gap: CheckGap): string {
-  const { skipped, what = INVENTORY, why, isWhollyMissing, nodes, places } = gap;
+  const { what = INVENTORY, why, isWhollyMissing, nodes, places } = gap;
   // The gap is in certain storages, guests or datastores, which `missingDataNames` can name.
   if (places !== undefined) return missingDataNames([gap])[0] ?? what;
   const isOnCertainNodes = nodes !== undefined;
   // Some data is missing on any day, such as that of a VM without an agent. "Rules with unknown settings" don't count as such.
-  const isNormallyUnreadable = skipped === 'unobtainable' && what !== UNKNOWN_RULES;
+  const isNormallyUnreadable = standingOf(gap) === 'unobtainable' && what !== UNKNOWN_RULES;
   if (isOnCertainNodes || isNormallyUnreadable) return isWhollyMissing ? what : namePartOf(what);
   return `${what} (${why})`;
 }

@@ -9,9 +9,8 @@ export function markOutOfScope<E extends Examination>(examination: E): E {
   const { tokenScope, gaps, verdict } = examination;
   if (tokenScope === undefined) return examination;
   const mark = <R extends Requirement>(needs: R): R => ({ ...needs, isOutOfScope: isOutOfScope(needs.privilege) });
-  const checkGaps = verdict.checkGaps.map((gap) => ({
-    ...gap,
-    missingPrivilege: gap.missingPrivilege && mark(gap.missingPrivilege),
-  }));
+  const checkGaps = verdict.checkGaps.map((gap) =>
+    gap.cause === 'denied' ? { ...gap, missingPrivilege: mark(gap.missingPrivilege) } : gap,
+  );
   return { ...examination, gaps: { ...gaps, hidden: gaps.hidden.map(mark) }, verdict: { ...verdict, checkGaps } };
 }

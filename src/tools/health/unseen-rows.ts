@@ -5,7 +5,7 @@
  */
 
 import { privilegesText } from '../../api/requirement.ts';
-import { type CheckGap, isUnexpectedGap, sparesLargeCluster } from '../../health/engine/missing-data.ts';
+import { type CheckGap, errorKindOf, isUnexpectedGap, sparesLargeCluster } from '../../health/engine/missing-data.ts';
 import { hidesProblem } from '../../health/run/check-gaps.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -30,7 +30,7 @@ function toRow(sameCause: readonly [CheckGap, ...CheckGap[]]) {
   return {
     what: distinct(({ what = [] }) => what),
     why: String(why),
-    kind: findErrorKind(firstGap),
+    kind: errorKindOf(firstGap),
     storages: distinct(({ places = [] }) => places.flatMap(({ storage = [] }) => storage)),
     privilege: missingPrivilege && privilegesText(missingPrivilege),
     paths: distinct((gap) => gap.missingPrivilege?.path ?? []),
@@ -39,14 +39,9 @@ function toRow(sameCause: readonly [CheckGap, ...CheckGap[]]) {
   };
 }
 
-/** Returns the kind of error if the read failed. Undefined if it lacked a privilege or was skipped. */
-function findErrorKind({ kind, missingPrivilege, skipped }: CheckGap): CheckGap['kind'] {
-  return missingPrivilege === undefined && skipped === undefined ? kind : undefined;
-}
-
 /** Whether a node is down, or a read failed on particular nodes. */
 function isNodeProblem(gap: CheckGap): boolean {
-  return gap.isDown === true || (gap.nodes !== undefined && findErrorKind(gap) !== undefined);
+  return gap.cause === 'down' || (gap.nodes !== undefined && errorKindOf(gap) !== undefined);
 }
 
 /** Says what was left out, if all these gaps are only there to spare a large cluster. */

@@ -12,33 +12,39 @@ import { checkGapRows } from './unseen-rows.ts';
 import { viewSections } from './view-tables.ts';
 
 function gapsOf(factGap: Partial<FactGap>, whole = false): readonly CheckGap[] {
-  return healthChecks
-    .slice(0, 2)
-    .map((check) => ({ why: 'a reason', what: 'data', check, preventsCheck: whole, isWhollyMissing: whole, ...factGap }));
+  return healthChecks.slice(0, 2).map((check) => ({
+    cause: 'incomplete',
+    why: 'a reason',
+    what: 'data',
+    check,
+    preventsCheck: whole,
+    isWhollyMissing: whole,
+    ...factGap,
+  }));
 }
 
 test.each<[Partial<FactGap>, boolean, readonly boolean[]]>([
-  [{ missingPrivilege: { privilege: 'VM.Backup', path: '/vms' } }, true, [true]],
-  [{ missingPrivilege: { privilege: 'Sys.Syslog', path: '/' } }, true, [true]],
-  [{ missingPrivilege: { privilege: 'VM.Audit', and: ['VM.Backup'], path: '/vms' } }, true, [true]],
-  [{ missingPrivilege: { privilege: 'VM.Backup', or: ['VM.Audit'], path: '/vms' } }, true, [false]],
-  [{ missingPrivilege: { privilege: 'Sys.Audit', path: '/' } }, true, [false]],
-  [{ skipped: 'unobtainable' }, false, [true]],
-  [{ skipped: 'budget' }, false, [false]],
-  [{ kind: 'timeout' }, false, [false]],
-  [{ isLate: true, nodes: ['pve1'] }, false, [false]],
-  [{ skipped: 'unobtainable', isLate: true }, false, [false]],
+  [{ cause: 'denied', missingPrivilege: { privilege: 'VM.Backup', path: '/vms' } }, true, [true]],
+  [{ cause: 'denied', missingPrivilege: { privilege: 'Sys.Syslog', path: '/' } }, true, [true]],
+  [{ cause: 'denied', missingPrivilege: { privilege: 'VM.Audit', and: ['VM.Backup'], path: '/vms' } }, true, [true]],
+  [{ cause: 'denied', missingPrivilege: { privilege: 'VM.Backup', or: ['VM.Audit'], path: '/vms' } }, true, [false]],
+  [{ cause: 'denied', missingPrivilege: { privilege: 'Sys.Audit', path: '/' } }, true, [false]],
+  [{ cause: 'unobtainable' }, false, [true]],
+  [{ cause: 'no-budget' }, false, [false]],
+  [{ cause: 'failed', kind: 'timeout' }, false, [false]],
+  [{ cause: 'late', nodes: ['pve1'] }, false, [false]],
+  [{ cause: 'late-journal' }, false, [false]],
   [{}, false, [false]],
-  [{ isByDesign: true }, false, [true]],
-  [{ isByDesign: true }, true, [false]],
-  [{ kind: 'timeout', nodes: ['pve1'] }, false, []],
+  [{ cause: 'limit' }, false, [true]],
+  [{ cause: 'limit' }, true, [false]],
+  [{ cause: 'failed', kind: 'timeout', nodes: ['pve1'] }, false, []],
 ])('the gap %j of two checks (not run: %s) is by design: %j', (factGap, whole, rows) => {
   expect(checkGapRows({ checkGaps: gapsOf(factGap, whole) }).map(({ by_design }) => by_design)).toEqual(rows);
 });
 
 test('a privilege has one row for all its paths and data', () => {
   const checkGaps = ['a', 'b'].flatMap((what) =>
-    gapsOf({ what, why: what, missingPrivilege: { privilege: 'Sys.Audit', path: `/${what}` } }),
+    gapsOf({ what, why: what, cause: 'denied', missingPrivilege: { privilege: 'Sys.Audit', path: `/${what}` } }),
   );
   expect(checkGapRows({ checkGaps })).toMatchObject([{ what: ['a', 'b'], privilege: 'Sys.Audit', paths: ['/a', '/b'] }]);
 });

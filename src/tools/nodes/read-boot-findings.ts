@@ -4,7 +4,7 @@ import { type Reading, withGaps } from '../../api/reading.ts';
 import { CHECK, type CheckId } from '../../findings/check-ids.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import type { GuestDetail } from '../../health/engine/guest-detail.ts';
-import type { CheckGap } from '../../health/engine/missing-data.ts';
+import { type CheckGap, standingOf } from '../../health/engine/missing-data.ts';
 import { readHealthBase } from '../../health/engine/read-base.ts';
 import { hidesProblem } from '../../health/run/check-gaps.ts';
 import { hiddenDataText, missingDataNames } from '../../health/run/data-names.ts';
@@ -62,7 +62,7 @@ async function runBootChecks(call: Call, node: string) {
 
 /** Names the missing data that no outage, failed read, missing privilege or setting accounts for. */
 function nameUnexplainedGaps(checkGaps: readonly CheckGap[]) {
-  const unexplained = checkGaps.filter((gap) => !isReportedElsewhere(gap) && gap.skipped !== 'off');
+  const unexplained = checkGaps.filter((gap) => !isReportedElsewhere(gap) && gap.cause !== 'off');
   const names = missingDataNames(unexplained);
   // Only the inventory has no name of its own. It goes stale when pvestatd stops.
   const what = names.length === 0 ? 'the current state of its guests and storages' : inSentence(names);
@@ -72,7 +72,7 @@ function nameUnexplainedGaps(checkGaps: readonly CheckGap[]) {
 /** Names what the owner's settings skip. Every plan lacks that, so it is an expected gap, and doesn't hold `ready` back. */
 function nameSkippedData(checkGaps: readonly CheckGap[]) {
   // The plan looks for its guests' ISO images itself, whatever the settings say.
-  const skipped = checkGaps.filter((gap) => gap.skipped === 'off' && !isGapIn('missingImages', gap));
+  const skipped = checkGaps.filter((gap) => gap.cause === 'off' && !isGapIn('missingImages', gap));
   return capGaps(skipped.length > 0, inSentence(missingDataNames(skipped)), 'switched off in the settings');
 }
 
@@ -80,8 +80,8 @@ function nameSkippedData(checkGaps: readonly CheckGap[]) {
  * Whether a gap comes from a failed read or from the request budget, and so casts doubt on a reboot plan. What the token or
  * the settings rule out is missing from every plan, and is only reported.
  */
-function cutsChecksShort({ missingPrivilege, isDown, skipped }: CheckGap): boolean {
-  return missingPrivilege === undefined && isDown !== true && (skipped === undefined || skipped === 'budget');
+function cutsChecksShort(gap: CheckGap): boolean {
+  return gap.cause !== 'denied' && gap.cause !== 'down' && ['wanted', 'budget'].includes(standingOf(gap));
 }
 
 function wouldStartAtBoot({ guest, config }: GuestDetail): boolean {

@@ -56,7 +56,7 @@ describe('smartctl', () => {
     expect(found).toEqual(['PVE-D01 n1 /dev/sdc', 'PVE-D02 n1 /dev/nvme0n1', 'PVE-D02 n1 /dev/sdb', 'PVE-D08 n1']);
     const unknown = verdict.findings.find(({ check }) => check.id === 'PVE-D08');
     expect(unknown?.finding.evidence.match(/\/dev\/\w+/g)).toEqual(['/dev/sde']);
-    expect(new Set(verdict.checkGaps.map(({ skipped }) => skipped))).toEqual(new Set(['not-in-overview']));
+    expect(new Set(verdict.checkGaps.map(({ cause }) => cause))).toEqual(new Set(['not-in-overview']));
   });
 
   test('runs on every disk in a health check, in a request of its own', async () => {

@@ -33,7 +33,7 @@ const keyOf = ({ check, severity, finding }: RankedFinding): string =>
 /** What the whole health check finds about the subject, with the checks that ran for it. One that spared hard disks may find less. */
 function expectedOf(examination: SubjectExamination, all: readonly RankedFinding[]): readonly string[] {
   const { subject, dependencies, run, checkGaps, findings } = examination;
-  const spared = checkGaps.filter(({ skipped }) => skipped === 'not-in-overview').map(({ check }) => check.id);
+  const spared = checkGaps.filter(({ cause }) => cause === 'not-in-overview').map(({ check }) => check.id);
   const isShown = (found: RankedFinding): boolean => findings.some((own) => keyOf(own) === keyOf(found));
   const ran = all.filter(
     (found) => run.some(({ id }) => id === found.check.id) && (!spared.includes(found.check.id) || isShown(found)),
