@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { gapsWith, summed } from '../../test/support/summed.ts';
 import { ApiError } from '../api/errors.ts';
 import { NO_GAPS } from '../api/reading.ts';
 import type { Answer } from './answer.ts';
@@ -168,7 +169,7 @@ describe('a multi-cluster answer', () => {
       { cluster: 'beta', answer: dead },
     ]);
     expect(headline).toBe("1 of 2 clusters answered: alpha: h. Couldn't read beta.");
-    expect(gaps).toMatchObject({
+    expect(summed(gaps)).toMatchObject({
       coverage: 'partial',
       problems: [
         { where: { cluster: 'beta' }, kind: 'timeout', message: 'No answer.', needs: { privilege: 'Sys.Audit', path: '/' } },
@@ -178,8 +179,7 @@ describe('a multi-cluster answer', () => {
 
   it("doesn't merge identical problems or hidden data across clusters", () => {
     const gaps = {
-      coverage: 'unknown' as const,
-      why: ['w', 'x'],
+      ...gapsWith('unknown', 'w', 'x'),
       problems: [{ where: { node: 'pve1' }, kind: 'timeout' as const, message: 'm' }],
       hidden: [{ what: 'guests', privilege: 'VM.Audit', path: '/vms' }],
     };
@@ -192,7 +192,7 @@ describe('a multi-cluster answer', () => {
       { node: 'pve1', cluster: 'beta' },
     ]);
     expect(merged.gaps.hidden.map((hidden) => hidden.cluster)).toEqual(['alpha', 'beta']);
-    expect(merged.gaps.why).toEqual(['cluster alpha: w', 'cluster alpha: x', 'cluster beta: w', 'cluster beta: x']);
+    expect(summed(merged.gaps).why).toEqual(['cluster alpha: w', 'cluster alpha: x', 'cluster beta: w', 'cluster beta: x']);
     expect(merged.notes).toEqual(['alpha: n', 'beta: n']);
     expect(merged.next).toEqual(['list_nodes (cluster=alpha)', 'list_nodes (cluster=beta)']);
   });

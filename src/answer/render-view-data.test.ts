@@ -39,7 +39,7 @@ test('other answers show an extra column only if it is requested by name', () =>
 
 test('the view is told which privileges the recommended token lacks too, whatever was asked for', () => {
   const hidden = ['Sys.Audit', 'Sys.Syslog'].map((privilege) => ({ what: 'data', privilege, path: '/' }));
-  const gaps = { problems: [], coverage: 'partial', hidden } as const;
+  const gaps = { problems: [], omissions: [], hidden } as const;
   const rows = renderViewData(output, { ...answer, gaps, gapsToHighlight: gaps }, options)['hidden'];
   expect(rows).toEqual([expect.not.objectContaining({ by_design: true }), expect.objectContaining({ by_design: true })]);
 });

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { anyAnswer, anyColumns, anyGaps, anyRow, repeating, times, words } from '../../test/support/any-answer.ts';
+import { summed } from '../../test/support/summed.ts';
 import type { Answer, RenderOptions } from './answer.ts';
 import { decodeCursor, encodeCursor, type Position } from './cursor.ts';
 import { outputSchema } from './output-schema.ts';
@@ -28,7 +29,7 @@ describe('any answer', () => {
         const { text } = renderAnswer(output, answer, { ...options, form: 'text' });
         expect(text.length, 'text').toBeLessThanOrEqual(maxChars);
         expect(text, 'whole characters').not.toMatch(/\p{Surrogate}/u);
-        if (answer.gaps.coverage !== 'complete') expect(text, 'coverage').toMatch(/^(Problem|Hidden|Coverage)/m);
+        if (summed(answer.gaps).coverage !== 'complete') expect(text, 'coverage').toMatch(/^(Problem|Hidden|Coverage)/m);
         if (answer.gaps.problems.length > 0) expect(text, 'problems').toMatch(/^Problem/m);
         if (answer.gaps.hidden.length > 0) expect(text, 'hidden').toMatch(/^Hidden/m);
 
@@ -150,7 +151,7 @@ describe('following cursors', () => {
     const answer = (ids: readonly number[]): Answer => ({
       headline: 'things',
       sections: { things: { rows: ids.map((id) => ({ id: `id-${id}` })), key: (each) => [Number(String(each.id).slice(3))] } },
-      gaps: { problems: [], hidden: [], coverage: 'complete' },
+      gaps: { problems: [], hidden: [], omissions: [] },
     });
     const options = { ...base, maxChars: 1000, form: 'text', limit: 2 } as const;
     const first = readPage(renderAnswer(output, answer([1, 3, 5, 7]), options));
@@ -219,7 +220,7 @@ it('rendering ten thousand rows reads little more than is shown', () => {
   const answer: Answer = {
     headline: 'x',
     sections: { things: { rows, key: (each) => [Number(each.id)] } },
-    gaps: { problems: [], hidden: [], coverage: 'complete' },
+    gaps: { problems: [], hidden: [], omissions: [] },
   };
   for (const form of ['text', 'structured'] as const) renderAnswer(output, answer, { ...base, form, maxChars: 10_000 });
   expect(reads).toBeGreaterThan(200);

@@ -2,7 +2,7 @@
  * Lets a tool call go on when one of its reads fails. `attempt` catches the error and returns it as a *gap*, a record of missing
  * data. If the read in `attempt({ node: 'pve2' }, read)` times out, the result is:
  *
- *     { data: undefined, coverage: 'partial', hidden: [], problems: [{ where: { node: 'pve2' }, kind: 'timeout', ... }] }
+ *     { data: undefined, hidden: [], omissions: [], problems: [{ where: { node: 'pve2' }, kind: 'timeout', ... }] }
  *
  * Such a value, data together with its gaps, is a `Reading`. `problems` lists the failed reads, and `hidden` the data for which
  * the token lacks a privilege. `errorOf` turns a problem back into an error, for a call that can't do without the data.
@@ -12,6 +12,7 @@ import { capitalise } from '../util/words/capitalise.ts';
 import { phrase } from '../util/words/phrase.ts';
 import type { CallContext } from './call.ts';
 import { ApiError, endsCall, lateError, toApiError } from './errors.ts';
+import { problemGaps } from './make-gaps.ts';
 import { complete, type Gaps, NO_GAPS, type Reading, type ReadProblem, type Where, withGaps } from './reading.ts';
 import { TransportError } from './transport-error.ts';
 
@@ -54,7 +55,7 @@ export function gapFrom(thrown: unknown, where: Where): Gaps {
   const error = toApiError(thrown, placeText(where));
   const isCallersMistake = error.kind === 'bad-argument';
   if (endsCall(error) || isCallersMistake) throw error;
-  return { problems: [problemFrom(error, where)], coverage: 'partial', hidden: [] };
+  return problemGaps([problemFrom(error, where)]);
 }
 
 /**

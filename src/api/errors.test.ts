@@ -26,7 +26,7 @@ test('a bug in a reader is reported as a generic problem, and its message is log
     });
   expect(await read()).toEqual({
     data: undefined,
-    coverage: 'partial',
+    omissions: [],
     hidden: [],
     problems: [
       {

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { stubCall } from '../../test/support/stub-call.ts';
+import { summed } from '../../test/support/summed.ts';
 import { checkSegment } from '../pve/api/segments.ts';
 import { ApiError } from './errors.ts';
 import { fanOut, readByNode } from './fan-out.ts';
@@ -17,13 +18,16 @@ describe('fan-out', () => {
   test('an API item with an invalid name does not affect the other rows', async () => {
     const { results, gaps } = await read('b/../ad');
     expect(results.map((r) => r.item)).toEqual(['good']);
-    expect(gaps).toMatchObject({ coverage: 'partial', problems: [{ kind: 'malformed-answer', where: { node: 'b/../ad' } }] });
+    expect(summed(gaps)).toMatchObject({
+      coverage: 'partial',
+      problems: [{ kind: 'malformed-answer', where: { node: 'b/../ad' } }],
+    });
   });
 
   test('readByNode has the nodes that answered, and the gaps of the others', async () => {
     const { data, ...gaps } = await readByNode(call, ['good', 'b/ad'], async (_, node) => checkSegment('node', node).length);
     expect([...data]).toEqual([['good', 4]]);
-    expect(gaps).toMatchObject({ coverage: 'partial', problems: [{ where: { node: 'b/ad' } }] });
+    expect(summed(gaps)).toMatchObject({ coverage: 'partial', problems: [{ where: { node: 'b/ad' } }] });
   });
 
   test.each(['cancelled', 'unauthenticated'] as const)('a %s error fails the whole read', async (kind) => {
@@ -56,5 +60,5 @@ test.each([
     (place) => place,
     async () => 1,
   );
-  expect(gaps).toMatchObject({ why: [why], isLate: true });
+  expect(gaps.omissions).toEqual([{ cause: 'late', why }]);
 });

@@ -2,7 +2,7 @@ import { unique } from '../util/collections/unique.ts';
 import { gapFrom } from './attempt.ts';
 import { type CallContext, isOutOfTime } from './call.ts';
 import { ApiError, toApiError } from './errors.ts';
-import { unreadGaps } from './make-gaps.ts';
+import { omissionGaps } from './make-gaps.ts';
 import { type Gaps, mergeGaps, NO_GAPS, type Reading, type Where } from './reading.ts';
 
 export interface FanOut<K, T> {
@@ -87,7 +87,7 @@ export function collectOutcomes<K, T>(outcomes: readonly ItemOutcome<K, T>[], wh
 
 /** Marks data as incomplete because time ran out. */
 export function lateGaps(why: string): Gaps {
-  return { ...unreadGaps(true, why), isLate: true };
+  return omissionGaps({ cause: 'late', why });
 }
 
 /** The fields of `Where` with their nouns, the most specific first. */

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
+import { summed } from '../../test/support/summed.ts';
 import { gapFrom } from './attempt.ts';
 import { ApiError } from './errors.ts';
 import { capGaps, deniedAsHidden, hiddenAs, unreadGaps } from './make-gaps.ts';
-import { isLimit, mergeGaps, withGaps } from './reading.ts';
+import { isExpectedOmission, mergeGaps, withGaps } from './reading.ts';
 
 test('a missing privilege is reported as hidden under the given name, and other problems are unchanged', () => {
   const gaps = deniedAsHidden(
@@ -17,14 +18,14 @@ test('a missing privilege is reported as hidden under the given name, and other 
         { where: { node: 'a' }, kind: 'timeout', message: 'late' },
         { where: {}, kind: 'forbidden', message: 'Not allowed.' },
       ],
-      coverage: 'partial',
+      omissions: [],
       hidden: [],
     },
     'metric servers',
   );
   expect(gaps.hidden).toEqual([{ what: 'metric servers', privilege: 'Sys.Audit', or: ['Datastore.Audit'], path: '/storage/x' }]);
   expect(gaps.problems.map((p) => p.kind)).toEqual(['timeout', 'forbidden']);
-  expect(gaps.coverage).toBe('partial');
+  expect(summed(gaps).coverage).toBe('partial');
 });
 
 test('if no name is given, a 403 is reported as hidden under its own label, or as one line for all nodes or guests', () => {
@@ -47,7 +48,7 @@ test('if no name is given, a 403 is reported as hidden under its own label, or a
 });
 
 test('deniedAsHidden returns the gaps without the data', () => {
-  const reading = { data: 'x', problems: [], coverage: 'complete' as const, hidden: [] };
+  const reading = { data: 'x', problems: [], omissions: [], hidden: [] };
   expect(deniedAsHidden(reading, 'y')).not.toHaveProperty('data');
 });
 
@@ -55,7 +56,7 @@ test('a limit stays one beside other reasons', () => {
   const gaps = deniedAsHidden(
     mergeGaps(capGaps(true, 'older entries', 'only 40 were read'), unreadGaps(true, 'not read in time')),
   );
-  expect(gaps.why?.map((clause) => isLimit(gaps, clause))).toEqual([true, false]);
+  expect(gaps.omissions.map(isExpectedOmission)).toEqual([true, false]);
 });
 
 test('hiddenAs names what a denial hides, and keeps the data', async () => {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { gapsWith } from '../../test/support/summed.ts';
 import { noSuch } from './no-such.ts';
 
 test.each([
@@ -9,7 +10,7 @@ test.each([
   ['nope', [], true, 'There is no pool "nope"; there are none at all.', 'search_inventory shows what exists.'],
   ['nope', [], false, 'No pool "nope" is visible to this token.', 'check_token_access shows what this token can see.'],
 ])('%s is not among %j (complete list: %s)', (given, known, all, message, hint) => {
-  const error = noSuch('pool', given, known, { coverage: all ? 'complete' : 'unknown' });
+  const error = noSuch('pool', given, known, gapsWith(all ? 'complete' : 'unknown'));
   expect([error.message, String(error.hint)]).toEqual([message, hint]);
 });
 

@@ -79,8 +79,7 @@ const anyProblem = fc.record({
 });
 
 export const anyGaps: fc.Arbitrary<Gaps> = fc.record({
-  coverage: fc.constantFrom('complete', 'partial', 'unknown'),
-  why: sometimes(3, fc.tuple(words(2000))),
+  omissions: noneOr(fc.tuple(fc.record({ cause: fc.constantFrom('unread', 'unsure'), why: sometimes(3, words(2000)) }))),
   problems: noneOr(listOf(anyProblem, 600)).map((problems) =>
     problems.map(({ place, ...rest }, i) => {
       const { vmid, storage } = place ?? {};

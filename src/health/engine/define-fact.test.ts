@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { gapsWith } from '../../../test/support/summed.ts';
 import { toFactGaps } from './to-fact-gaps.ts';
 
 describe('toFactGaps', () => {
@@ -14,7 +15,7 @@ describe('toFactGaps', () => {
         { where: { node: 'n2' }, kind: 'timeout', message: 'node n2: no answer.' },
         { where: { node: 'n2', storage: 's' }, kind: 'unreachable', message: 'Not active.' },
       ],
-      coverage: 'partial',
+      omissions: [],
       hidden: [{ what: 'guests', privilege: 'VM.Audit', path: '/vms' }],
     });
     expect(factGaps.map((factGap) => ({ ...factGap, why: String(factGap.why) }))).toEqual([
@@ -42,16 +43,14 @@ describe('toFactGaps', () => {
   });
 
   test('unknown coverage counts as a gap, too', () => {
-    expect(toFactGaps({ problems: [], coverage: 'unknown', hidden: [], why: ['entries on /pool/x'] })).toEqual([
-      { cause: 'incomplete', why: 'entries on /pool/x' },
-    ]);
-    expect(toFactGaps({ problems: [], coverage: 'complete', hidden: [] })).toEqual([]);
+    expect(toFactGaps(gapsWith('unknown', 'entries on /pool/x'))).toEqual([{ cause: 'incomplete', why: 'entries on /pool/x' }]);
+    expect(toFactGaps(gapsWith('complete'))).toEqual([]);
   });
 
   test('a feature that the release does not have is not a failure', () => {
     const [lack] = toFactGaps({
       problems: [{ where: {}, kind: 'unsupported-by-this-release', message: 'x' }],
-      coverage: 'partial',
+      omissions: [],
       hidden: [],
     });
     expect(lack).toMatchObject({ cause: 'not-applicable' });

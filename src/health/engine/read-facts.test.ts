@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { scopeOf } from '../../../test/support/health-facts.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
+import { gapsWith } from '../../../test/support/summed.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, NO_GAPS } from '../../api/reading.ts';
 import { healthChecks } from '../all-checks.ts';
@@ -32,7 +33,7 @@ describe('if the entry node has no Ceph', () => {
     expect(await read(NO_GAPS)).toEqual({ asked: [], data: 'absent', factGaps: '' });
   });
   test('queries other nodes if storages may be hidden, and reports the nodes it skipped', async () => {
-    const { asked, factGaps } = await read({ ...NO_GAPS, coverage: 'unknown' });
+    const { asked, factGaps } = await read(gapsWith('unknown'));
     expect(asked).toEqual(['a', 'b']);
     expect(factGaps).toContain('only 2 of 3 nodes were checked for Ceph');
   });
@@ -47,7 +48,7 @@ test("if the storage definitions can't be read, disabled storages may be missing
 test.each(['fillings', 'silentStorages'] as const)('%s is incomplete if storages are hidden from the token', async (name) => {
   const scope = scopeOf(['n0']);
   const needs = { privilege: 'Datastore.Audit', path: '/storage' };
-  const storages: Gaps = { problems: [], coverage: 'partial', hidden: [{ ...needs, what: 'storages' }] };
+  const storages: Gaps = { problems: [], omissions: [], hidden: [{ ...needs, what: 'storages' }] };
   const call = stubCall((path) => (path === '/access/permissions' ? {} : []));
   const { facts } = await readHealthFacts(call, new Set([name]), { ...scope, base: { ...scope.base, storages } });
   expect(facts[name].factGaps).toMatchObject([{ missingPrivilege: needs }]);

@@ -4,7 +4,7 @@
  */
 
 import { isNotApplicable } from '../../api/attempt.ts';
-import { type Gaps, isLimit, type ReadProblem } from '../../api/reading.ts';
+import { clausesOf, coverageOf, type Gaps, isExpectedOmission, type ReadProblem, ranOutOfTime } from '../../api/reading.ts';
 import { type Requirement, requirementText } from '../../api/requirement.ts';
 import { asClause, phrase } from '../../util/words/phrase.ts';
 import type { FactGap } from './missing-data.ts';
@@ -25,18 +25,19 @@ export function toFactGaps(gaps: Gaps): readonly FactGap[] {
       }),
     ),
   ];
-  if (gaps.coverage === 'complete') return factGaps;
+  if (coverageOf(gaps) === 'complete') return factGaps;
   // The data is incomplete. The gaps above account for that, unless there are none or the reader gave further reasons.
-  const isFullyExplained = factGaps.length > 0 && gaps.why === undefined;
+  const isFullyExplained = factGaps.length > 0 && clausesOf(gaps).length === 0;
   return isFullyExplained ? factGaps : [...factGaps, gapForOtherReasons(gaps)];
 }
 
 /** Describes what is missing although no read failed or was denied, such as the end of a truncated list. */
 function gapForOtherReasons(gaps: Gaps): FactGap {
-  const why = gaps.why?.join('; ') ?? "this token can't see all of it";
+  const why = clausesOf(gaps).join('; ') || "this token can't see all of it";
   // If every reason is one of this program's own limits, the data is missing by design.
-  const areAllOwnLimits = gaps.why?.every((clause) => isLimit(gaps, clause));
-  if (gaps.isLate) return { cause: 'late', why };
+  const withReason = gaps.omissions.filter((omission) => omission.why !== undefined);
+  const areAllOwnLimits = withReason.length > 0 && withReason.every(isExpectedOmission);
+  if (ranOutOfTime(gaps)) return { cause: 'late', why };
   return { cause: areAllOwnLimits ? 'limit' : 'incomplete', why };
 }
 

@@ -9,7 +9,8 @@
  */
 
 import { compareNatural } from '../../answer/sort-key.ts';
-import { type Gaps, type Hidden, NO_GAPS, type ReadProblem } from '../../api/reading.ts';
+import { omissionGaps } from '../../api/make-gaps.ts';
+import { clausesOf, coverageOf, type Gaps, type Hidden, mergeGaps, type ReadProblem } from '../../api/reading.ts';
 import { privilegesText, type Requirement, requirementText } from '../../api/requirement.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
@@ -35,7 +36,7 @@ export function summariseCheckGaps(
   const hidden = groupByPrivileges(checkGaps, label, alreadyReported);
   // The answer is still complete without data that can't be had, as from a guest without an agent, or that doesn't apply.
   const isComplete = checkGaps.every(cannotBeHad);
-  return { ...NO_GAPS, problems, hidden, coverage: isComplete ? 'complete' : 'partial' };
+  return { problems, hidden, omissions: isComplete ? [] : [{ cause: 'unread' }] };
 }
 
 /** Returns the failed reads behind a gap, one for each node. */
@@ -91,8 +92,9 @@ function distinctRequirements(gaps: readonly DeniedGap[]): readonly Requirement[
  * structured data: the answer's text names the missing data itself. It is marked as an expected gap, not a failure.
  */
 export function withFallbackReason(clause: string, gaps: Gaps): Gaps {
-  const isExplained = gaps.coverage === 'complete' || gaps.problems.length + gaps.hidden.length > 0 || gaps.why !== undefined;
-  return isExplained ? gaps : { ...gaps, why: [clause], expectedGaps: [...(gaps.expectedGaps ?? []), { why: clause }] };
+  const isExplained =
+    coverageOf(gaps) === 'complete' || gaps.problems.length + gaps.hidden.length > 0 || clausesOf(gaps).length > 0;
+  return isExplained ? gaps : mergeGaps(gaps, omissionGaps({ cause: 'limit', why: clause }));
 }
 
 /** Whether the answer's outages, problems or missing privileges already give the reason. */

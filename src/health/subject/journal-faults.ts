@@ -1,6 +1,7 @@
 /** The API calls a storage active even if its RAID is degraded or its file system is read-only. Only the journal shows that. */
 
-import { NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { problemGaps } from '../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import { storagesDependedOn, traceDependencies } from '../../models/dependencies/dependencies.ts';
 import type { TracedDependencies } from '../../models/dependencies/read-dependencies.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -32,7 +33,7 @@ export async function readStoragesWithJournalFaults(
   // Only failed reads are gaps: a token may lack Sys.Syslog on purpose.
   return withGaps(
     candidates.filter(({ node }) => faultyNodes.includes(node)),
-    { ...NO_GAPS, problems },
+    problemGaps(problems),
   );
 }
 

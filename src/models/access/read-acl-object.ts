@@ -12,7 +12,8 @@
 
 import { attempt, errorOf } from '../../api/attempt.ts';
 import { ApiError } from '../../api/errors.ts';
-import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { omissionGaps } from '../../api/make-gaps.ts';
+import { coverageOf, type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { type PoolMembers, readPoolMembers, readPools } from '../../pve/access/read-pools.ts';
 import { guestOfPath } from '../../pve/api/acl-paths.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -70,7 +71,7 @@ async function resolveName(call: Call, given: string, inventory: Inventory): Pro
   // storage.
   const [failure] = disabledStorages.problems;
   if (failure !== undefined) throw errorOf(failure, 'The storage list');
-  throw noSuch('guest, node, storage or pool named', given, names, { coverage: 'unknown' });
+  throw noSuch('guest, node, storage or pool named', given, names, omissionGaps({ cause: 'unsure' }));
 }
 
 /**
@@ -82,12 +83,11 @@ export async function guestCoverageAt(call: Call, path: string, inventory: Inven
   if (vmid === undefined || inventory.guests.some((guest) => guest.vmid === vmid)) return NO_GAPS;
   const guestListGaps = await guestCoverage(call);
   // The token sees all guests, so this one isn't hidden: it doesn't exist.
-  if (guestListGaps.coverage === 'complete') throw new ApiError('not-found', `There is no guest ${vmid} in this cluster.`);
-  return mergeGaps(guestListGaps, {
-    ...NO_GAPS,
-    coverage: 'unknown',
-    why: [`guest ${vmid} is not visible, so permissions from its pool are not included`],
-  });
+  if (coverageOf(guestListGaps) === 'complete') throw new ApiError('not-found', `There is no guest ${vmid} in this cluster.`);
+  return mergeGaps(
+    guestListGaps,
+    omissionGaps({ cause: 'unsure', why: `guest ${vmid} is not visible, so permissions from its pool are not included` }),
+  );
 }
 
 /** Returns 100 for `/vms/100`, and undefined for a path that isn't a guest's. */

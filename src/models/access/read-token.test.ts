@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
+import { gapsWith } from '../../../test/support/summed.ts';
 import { ApiError } from '../../api/errors.ts';
 import { NO_GAPS } from '../../api/reading.ts';
 import { parsePermissions } from '../../pve/api/rights.ts';
@@ -33,13 +34,13 @@ describe('reachFrom', () => {
   const read: Read = { opens: 'guests', any: ['VM.Audit'], on: '/vms', scope: 'below', kind: 'core' };
   const hidden = (path: string) => ({
     problems: [],
-    coverage: 'partial' as const,
+    omissions: [],
     hidden: [{ what: 'guests', privilege: 'VM.Audit', path }],
   });
 
   it('maps complete coverage to "all" and unknown coverage to "unknown", keeping the reason', () => {
     expect(reachFrom(NO_GAPS, read, new Map()).held).toBe('all');
-    expect(reachFrom({ ...NO_GAPS, coverage: 'unknown', why: ['not a list'] }, read, new Map())).toMatchObject({
+    expect(reachFrom(gapsWith('unknown', 'not a list'), read, new Map())).toMatchObject({
       held: 'unknown',
       why: 'not a list',
     });

@@ -6,11 +6,13 @@
 import { attempt } from '../../api/attempt.ts';
 import { endsCall, toApiError } from '../../api/errors.ts';
 import { boolOf, byText, commaList, numberOf, rawOf, textOf } from '../../api/lenient.ts';
-import { type Gaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { problemGaps } from '../../api/make-gaps.ts';
+import { clausesOf, coverageOf, type Gaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type HeldPrivileges, parseAcl, parsePermissions, parseRoles } from '../../pve/api/rights.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { awaitAll } from '../../util/await-all.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { tokenNameOf, userOf } from '../../util/words/user-id.ts';
 import { readIsListRefused } from './read-backup-access.ts';
 import { assessToken, type TokenAccess } from './token-access.ts';
@@ -119,8 +121,8 @@ async function readPrivilegeReach(call: Call, read: Read, permissions: ReadonlyM
 
 /** Uses the result of `rights.canSeeAll` to work out which paths a privilege covers. */
 export function reachFrom(gaps: Gaps, read: Read, permissions: ReadonlyMap<string, HeldPrivileges>): Reach {
-  if (gaps.coverage === 'complete') return { held: 'all', paths: [], why: undefined };
-  if (gaps.coverage === 'unknown') return { held: 'unknown', paths: [], why: gaps.why?.join('; ') };
+  if (coverageOf(gaps) === 'complete') return { held: 'all', paths: [], why: undefined };
+  if (coverageOf(gaps) === 'unknown') return { held: 'unknown', paths: [], why: nonEmpty(clausesOf(gaps))?.join('; ') };
   const missing = gaps.hidden.map((hidden) => hidden.path);
   if (!missing.includes(read.on)) return { held: 'except', paths: missing, why: undefined };
   const [privilege] = read.any;
@@ -140,12 +142,7 @@ async function readOwner(call: Call, user: string, name: string): Promise<Gaps &
     if (endsCall(error)) throw error;
     // Missing privileges are already reported per area; any other failure must be reported here.
     if (error.kind === 'forbidden') return { data: undefined, ...NO_GAPS };
-    return {
-      data: undefined,
-      problems: [{ where: {}, kind: error.kind, message: error.message }],
-      coverage: 'partial',
-      hidden: [],
-    };
+    return withGaps(undefined, problemGaps([{ where: {}, kind: error.kind, message: error.message }]));
   }
 }
 

@@ -11,6 +11,7 @@
  */
 
 import { shortList } from '../../answer/units.ts';
+import { problemGaps } from '../../api/make-gaps.ts';
 import { type Gaps, mergeGaps } from '../../api/reading.ts';
 import { onServer } from '../../pbs/api/call.ts';
 import { placeText } from '../../pbs/datastores/place.ts';
@@ -118,5 +119,5 @@ export async function readLossGaps(server: ListedServer): Promise<Gaps> {
 function toLossGaps({ datastore }: Datastore, { server }: ListedServer, loss: Loss | undefined): readonly Gaps[] {
   if (loss === undefined) return [];
   const message = `It ${lossText(loss)}, although its last garbage collection counted ${loss.left === 0 ? 'some' : 'many more'}: ${lossQuestion(loss)}`;
-  return [{ problems: [{ where: { server, datastore }, kind: 'upstream', message }], coverage: 'partial', hidden: [] }];
+  return [problemGaps([{ where: { server, datastore }, kind: 'upstream', message }])];
 }

@@ -12,7 +12,7 @@
 
 import { attempt, attemptReading } from '../../api/attempt.ts';
 import { oncePerCall } from '../../api/call-cache.ts';
-import { type Gaps, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { coverageOf, type Gaps, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { onServer, type ServerCall } from '../../pbs/api/call.ts';
 import { configuredIdentity, readIdentity } from '../../pbs/api/read-identity.ts';
 import { type Rights, readRights } from '../../pbs/api/rights.ts';
@@ -64,7 +64,7 @@ export async function readServers(calls: readonly ServerCall[]): Promise<Servers
     all,
     reached: readings.flatMap(({ call, data }) => (data === undefined ? [] : [{ ...data, call }])),
     routes: copyRoutes(all),
-    showsAllCopyJobs: readings.every(({ coverage }) => coverage === 'complete'),
+    showsAllCopyJobs: readings.every((reading) => coverageOf(reading) === 'complete'),
     gaps: { servers: mergeGaps(...failed), jobs: mergeGaps(...succeeded) },
   };
 }

@@ -5,7 +5,8 @@
  * dropped. It is kept if a fresh backup or a second copy was looked for and not found, because `usb` might hold one.
  */
 
-import { type Gaps, mergeGaps, NO_GAPS, type ReadProblem } from '../../api/reading.ts';
+import { asComplete } from '../../answer/weigh-gaps.ts';
+import { clausesOf, coverageOf, type Gaps, mergeGaps, NO_GAPS, type ReadProblem } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { hiddenDetails } from '../../pve/storage/read-backups.ts';
 import type { GuestCoverage } from './coverage.ts';
@@ -15,7 +16,7 @@ import type { ServerListing } from './servers/listing.ts';
  * @param coverage the guest's verdict, with its backups (`copies`) and the storages of its jobs (`targets`)
  * @param listing what the configured backup servers hold, if there are any
  * @param searchGaps what the search for backups couldn't read: failed requests (`problems`), missing privileges (`hidden`), and
- *   the reasons in words (`why`)
+ *   the omissions
  */
 export async function backupGapsForGuest(
   call: Call,
@@ -34,9 +35,11 @@ export async function backupGapsForGuest(
   if (!hasFreshBackup || isSecondCopyUnknown) return mergeGaps(...searchGaps, serverGaps, detailGaps);
 
   const guestStorages = new Set([...targets, ...copies].map(({ storage }) => storage));
-  // `serverGaps.why` explains why some storages weren't matched to a backup server. Drop it unless the guest uses one of them.
+  // The omissions say why some storages weren't matched to a backup server. Drop their words unless the guest uses one of them.
   const usesUnmatchedStorage = [...guestStorages].some((storage) => listing?.sitesOfUnjoinedStorages.has(storage));
-  const relevantServerGaps = usesUnmatchedStorage ? serverGaps : { ...serverGaps, why: undefined };
+  const relevantServerGaps = usesUnmatchedStorage
+    ? serverGaps
+    : { ...serverGaps, omissions: serverGaps.omissions.map(({ cause }) => ({ cause })) };
   const allGaps = mergeGaps(...searchGaps, relevantServerGaps, detailGaps);
   return keepProblems(allGaps, (problem) => concernsGuest(problem, guest.node, guestStorages));
 }
@@ -56,7 +59,6 @@ function concernsGuest(
 /** Keeps only the relevant problems. If nothing is missing then, the data counts as complete. */
 function keepProblems(gaps: Gaps, isRelevant: (problem: ReadProblem) => boolean): Gaps {
   const problems = gaps.problems.filter(isRelevant);
-  const isNothingMissing = problems.length === 0 && gaps.hidden.length === 0 && gaps.why === undefined;
-  const becomesComplete = gaps.coverage === 'partial' && isNothingMissing;
-  return { ...gaps, problems, coverage: becomesComplete ? 'complete' : gaps.coverage };
+  const isNothingMissing = problems.length === 0 && gaps.hidden.length === 0 && clausesOf(gaps).length === 0;
+  return isNothingMissing && coverageOf(gaps) === 'partial' ? asComplete(gaps) : { ...gaps, problems };
 }

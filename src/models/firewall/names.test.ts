@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { rule } from '../../../test/support/health-facts.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
+import { summed } from '../../../test/support/summed.ts';
 import { namesOf, parseSetEntries, readGroups, referredSets } from './names.ts';
 
 test('IP set entries: exclusions are marked, junk rows and entries with errors dropped', () => {
@@ -52,6 +53,6 @@ test('security groups beyond the limit are hidden, and the answer says so', asyn
   const names = Array.from({ length: 41 }, (_, i) => `g${i}`);
   const { data, ...gaps } = await readGroups(call, names);
   expect(data.get('g40')).toBe('hidden');
-  expect(gaps).toMatchObject({ coverage: 'partial', why: ['only the first 40 of 41 security groups were read'] });
-  expect((await readGroups(call, names.slice(1))).coverage).toBe('complete');
+  expect(summed(gaps)).toMatchObject({ coverage: 'partial', why: ['only the first 40 of 41 security groups were read'] });
+  expect(summed(await readGroups(call, names.slice(1))).coverage).toBe('complete');
 });

@@ -1,6 +1,6 @@
 import { attemptReading } from '../../api/attempt.ts';
 import { capGaps } from '../../api/make-gaps.ts';
-import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { coverageOf, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import { readTasks } from '../../pve/tasks/read-tasks.ts';
@@ -44,7 +44,7 @@ export async function readTasksAt(
     'older tasks',
     `only the newest ${MAX_TASKS} tasks of ${node} were read`,
   );
-  const seesAllTasks = gaps.hidden.length === 0 && gaps.problems.length === 0 && gaps.coverage !== 'unknown';
+  const seesAllTasks = gaps.hidden.length === 0 && gaps.problems.length === 0 && coverageOf(gaps) !== 'unknown';
   // If any task may be hidden, there is no time since which the list is complete.
   const completeSince = seesAllTasks ? listedSince : Number.POSITIVE_INFINITY;
   return withGaps({ tasks: data.tasks, completeSince }, gaps, limitGaps);

@@ -7,8 +7,8 @@
  */
 
 import { eachNode, fanOut } from '../../api/fan-out.ts';
-import { hiddenGaps } from '../../api/make-gaps.ts';
-import { type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { hiddenDetailGaps, hiddenGaps } from '../../api/make-gaps.ts';
+import { coverageOf, type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
 import { isDefinedFor } from '../../pve/inventory/storage-kinds.ts';
@@ -48,7 +48,7 @@ export async function readThinPoolUse(
     under: '/vms',
     what: 'provisioned size of guest disks in thin pools',
   });
-  const canSeeAllDisks = diskAccess.coverage === 'complete';
+  const canSeeAllDisks = coverageOf(diskAccess) === 'complete';
   const poolLists = await eachNode(call, nodes, readThinPools);
   const nodePools = poolLists.results.flatMap(({ item: node, data: pools }) =>
     pools.map((pool) => ({ node, pool, storages: storagesOn(pool, node, thinStorages) })),
@@ -64,7 +64,7 @@ export async function readThinPoolUse(
     return { ...pool, node, storages, provisioned: areAllRead ? provisionedSize(lists.flat()) : undefined };
   });
   // Mention that some volumes are hidden from the token, but don't mark the whole answer as incomplete.
-  const hiddenDisks: Gaps = canSeeAllDisks ? NO_GAPS : { ...NO_GAPS, hidden: diskAccess.hidden };
+  const hiddenDisks: Gaps = canSeeAllDisks ? NO_GAPS : hiddenDetailGaps(diskAccess.hidden);
   return { data, ...mergeGaps(poolLists.gaps, volumeLists?.gaps ?? NO_GAPS, hiddenDisks) };
 }
 

@@ -1,7 +1,7 @@
 /** Reads the replication jobs for the placement model, and gives each its verdict. */
 
 import { attemptReading } from '../../api/attempt.ts';
-import { type Reading, withGaps } from '../../api/reading.ts';
+import { coverageOf, type Reading, withGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readUnsyncedRecoveries, withRecoveries } from '../../pve/ha/read-recoveries.ts';
@@ -43,7 +43,7 @@ export async function readReplicas(
       ...withLoggedReason(replication, logs.data),
       status: replicationStatus(replication, inventory.readAt, intervals),
       hasJustFailed: hasJustFailed(replication, inventory.readAt, intervals),
-      isRecoveryUnknown: recoveries.coverage !== 'complete' && mayOverwriteNewerData(replication),
+      isRecoveryUnknown: coverageOf(recoveries) !== 'complete' && mayOverwriteNewerData(replication),
     }),
   );
   return withGaps({ replicas }, gaps, recoveries, logs);

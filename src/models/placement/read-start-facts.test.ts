@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { guest, task } from '../../../test/support/health-facts.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
+import { summed } from '../../../test/support/summed.ts';
 import { ApiError } from '../../api/errors.ts';
 import { parseGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { readStartFacts } from './read-start-facts.ts';
@@ -29,6 +30,6 @@ test('reports the running VMs that time left unchecked for its PCI device', asyn
     return new ApiError('timeout', 'no answer');
   });
   const config = parseGuestConfig({ hostpci0: '0000:01:00.0' }, 'qemu');
-  const { why = [] } = await readStartFacts({ ...call, remaining: () => left }, vm, inventory, config, []);
+  const { why } = summed(await readStartFacts({ ...call, remaining: () => left }, vm, inventory, config, []));
   expect(why).toContainEqual(expect.stringContaining('1 of 2 guests'));
 });

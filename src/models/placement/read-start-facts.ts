@@ -13,8 +13,8 @@
 import { shortList } from '../../answer/units.ts';
 import { attemptReading } from '../../api/attempt.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { capGaps, unreadGaps } from '../../api/make-gaps.ts';
-import { gather, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps, hiddenDetailGaps, unreadGaps } from '../../api/make-gaps.ts';
+import { coverageOf, gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type ClaimedDevice, claimedDevices, hostAddressOf } from '../../pve/guests/claimed-devices.ts';
 import { type ConfigScan, readCurrentConfigs } from '../../pve/guests/config-scan.ts';
@@ -68,7 +68,7 @@ export async function readStartFacts(
   });
   const { definitions, missingDisks, missingImages, devicesInUse, caches, causes } = data;
   // `gather` has merged the gaps of all reads. Only this read's own gaps show whether the list of storages is complete.
-  const areAllStoragesListed = (await definitionsRead).coverage === 'complete';
+  const areAllStoragesListed = coverageOf(await definitionsRead) === 'complete';
   // If the log wasn't read or shows no cause, the task's status stands in for it.
   const failure = failedStart && { start: failedStart.start, why: causes?.get(failedStart.upid) ?? failedStart.status };
   return withGaps(
@@ -93,7 +93,7 @@ async function readMissingDisks(call: Call, guest: Guest, inventory: Inventory, 
   const essentialDisks = config.disks.filter(isEssentialDisk);
   if (essentialDisks.length > 0 && !(await call.rights.has('VM.Config.Disk', `/vms/${vmid}`))) {
     const hidden = { what: "whether the guest's disks exist", privilege: 'VM.Config.Disk', path: `/vms/${vmid}` };
-    return withGaps([], { ...NO_GAPS, hidden: [hidden] });
+    return withGaps([], hiddenDetailGaps([hidden]));
   }
   // The storage is asked only for this guest's volumes, so only those named after it, such as `vm-100-disk-0`, can be checked.
   const ownDisks = essentialDisks

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { config, guest } from '../../../test/support/health-facts.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
+import { summed } from '../../../test/support/summed.ts';
 import { MAX_EXCLUDING_VMS, readExcludedFileSystems } from './read-excluded-file-systems.ts';
 
 test.each([
@@ -15,5 +16,5 @@ test.each([
     return path.endsWith('/get-fsinfo') ? { result: [] } : [];
   });
   const read = await readExcludedFileSystems(call, vms);
-  expect([read.data.size, read.coverage]).toEqual([count, coverage]);
+  expect([read.data.size, summed(read).coverage]).toEqual([count, coverage]);
 });

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { config, definition, guest } from '../../../test/support/health-facts.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
+import { summed } from '../../../test/support/summed.ts';
 import { ApiError } from '../../api/errors.ts';
 import { MAX_ASKED_GUESTS, readGuestAddresses } from './read-guest-addresses.ts';
 import type { StorageMap } from './storage-map.ts';
@@ -29,7 +30,7 @@ async function search(server: string, configs: StorageMap['configs'], { silent =
   });
   if (isSpared) Object.assign(call.session.health, { skip: ['agents'] });
   const map = { inventory: { nodes: [], guests: [], storages: [] }, definitions: [definition('s', { server })], configs };
-  const { data: guestAddresses, coverage } = await readGuestAddresses(call, map, configs);
+  const { data: guestAddresses, coverage } = summed(await readGuestAddresses(call, map, configs));
   return { asked, coverage, server: servedStorages({ ...map, guestAddresses })[0]?.guest?.vmid };
 }
 

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { summed } from '../../../test/support/summed.ts';
 import { rightsFrom } from './rights.ts';
 
 const AUDIT = 'Datastore.Audit';
@@ -15,7 +16,9 @@ test('an entry that does not propagate holds on its own path, and is passed over
 });
 
 test('a grant that does not propagate shows nothing below it', () => {
-  expect(rightsOf({ '/datastore': { [AUDIT]: false } }, []).canSeeAll('backups', AUDIT, '/datastore').coverage).toBe('partial');
+  expect(summed(rightsOf({ '/datastore': { [AUDIT]: false } }, []).canSeeAll('backups', AUDIT, '/datastore')).coverage).toBe(
+    'partial',
+  );
 });
 
 test('a nearer role replaces the inherited one, and only the topmost gap is named', () => {
@@ -27,8 +30,7 @@ test('a nearer role replaces the inherited one, and only the topmost gap is name
 test('only the ACL shows a NoAccess entry, so without it nothing is certain', () => {
   const granted = { '/': { [AUDIT]: true } };
   expect(rightsOf(granted, ['/', '/datastore/a']).has(AUDIT, '/datastore/a/ns')).toBe(false);
-  expect([['/'], undefined].map((acl) => rightsOf(granted, acl).canSeeAll('backups', AUDIT, '/datastore').coverage)).toEqual([
-    'complete',
-    'unknown',
-  ]);
+  expect(
+    [['/'], undefined].map((acl) => summed(rightsOf(granted, acl).canSeeAll('backups', AUDIT, '/datastore')).coverage),
+  ).toEqual(['complete', 'unknown']);
 });

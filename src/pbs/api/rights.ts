@@ -7,7 +7,7 @@ import { attempt } from '../../api/attempt.ts';
 import { oncePerCall } from '../../api/call-cache.ts';
 import { ApiError } from '../../api/errors.ts';
 import { boolOf, listOf, rawOf, textOf } from '../../api/lenient.ts';
-import { hiddenGaps } from '../../api/make-gaps.ts';
+import { hiddenGaps, omissionGaps } from '../../api/make-gaps.ts';
 import { type Gaps, NO_GAPS } from '../../api/reading.ts';
 import { userOf } from '../../util/words/user-id.ts';
 import type { Privilege } from './endpoints.ts';
@@ -97,11 +97,10 @@ export function rightsFrom(granted: ReadonlyMap<string, HeldPrivileges>, ownAcl:
   return { granted, ownAcl, has, canSeeAll };
 }
 
-const ACL_UNKNOWN: Gaps = {
-  ...NO_GAPS,
-  coverage: 'unknown',
-  why: ['its ACL could not be read, so a NoAccess entry may hide more from this token'],
-};
+const ACL_UNKNOWN = omissionGaps({
+  cause: 'unsure',
+  why: 'its ACL could not be read, so a NoAccess entry may hide more from this token',
+});
 
 /** The error for a request that isn't sent, because the token can't open the datastores at `path`. */
 export function needsAudit(path: string): ApiError {

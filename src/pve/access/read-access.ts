@@ -1,7 +1,8 @@
 import { commentOf } from '../../answer/shown-text.ts';
 import { attempt } from '../../api/attempt.ts';
 import { boolOf, byText, commaList, isRaw, listOf, numberOf, type Raw, rowsOf, textOf, timeOf } from '../../api/lenient.ts';
-import { type Gaps, gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { hiddenGaps } from '../../api/make-gaps.ts';
+import { gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { Call } from '../api/call.ts';
@@ -51,16 +52,10 @@ export async function readAccess(call: Call): Promise<Reading<AccessData>> {
     tfa: seesUsers ? attempt({}, async () => parseTfa((await call.get('/access/tfa', {})).data)) : NOT_ASKED,
   });
   const { users, groups = [] } = data;
-  const hidden: Gaps = {
-    problems: [],
-    coverage: seesAcl && seesUsers ? 'complete' : 'partial',
-    hidden: [
-      ...(seesAcl ? [] : [{ what: 'the access control list', privilege: 'Sys.Audit', path: '/access' }]),
-      ...(seesUsers
-        ? []
-        : [{ what: 'users, tokens, groups and second factors', privilege: 'Sys.Audit', path: '/access/groups' }]),
-    ],
-  };
+  const hidden = hiddenGaps([
+    ...(seesAcl ? [] : [{ what: 'the access control list', privilege: 'Sys.Audit', path: '/access' }]),
+    ...(seesUsers ? [] : [{ what: 'users, tokens, groups and second factors', privilege: 'Sys.Audit', path: '/access/groups' }]),
+  ]);
   return withGaps({ ...data, users: users && withMembers(users, groups) }, hidden, gaps);
 }
 

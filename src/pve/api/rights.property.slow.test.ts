@@ -3,6 +3,7 @@ import { rightsOf } from 'fake-proxmox/rights.ts';
 import type { AclEntry, World } from 'fake-proxmox/types.ts';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { summed } from '../../../test/support/summed.ts';
 import { createRights } from './rights.ts';
 
 const TOKEN = 'mcp@pve!ro';
@@ -83,7 +84,7 @@ test('a list with hidden objects is never reported as complete, whatever the ACL
     const rights = ask(world);
     const held = rightsOf(world, TOKEN);
     for (const { privilege, under, below } of QUESTIONS) {
-      const { coverage } = await rights.canSeeAll({ privilege, under, what: 'things' });
+      const { coverage } = summed(await rights.canSeeAll({ privilege, under, what: 'things' }));
       if (coverage !== 'complete') continue;
       complete += 1;
       const closed = below.filter((path) => !held(path).has(privilege));

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { summed } from '../../../test/support/summed.ts';
 import { createRights } from './rights.ts';
 
 type Dump = Record<string, Record<string, number>>;
@@ -52,12 +53,12 @@ describe('coverage of a filtered list', () => {
       dump: ROOT,
       acl: [{ path: '/', ugid: 'mcp@pve', type: 'user', roleid: 'PVEAuditor', propagate: 1 }],
     });
-    expect((await rights.canSeeAll(GUESTS)).coverage).toBe('complete');
+    expect(summed(await rights.canSeeAll(GUESTS)).coverage).toBe('complete');
   });
 
   test('partial for a token without privileges, listing what is hidden', async () => {
     const { rights } = rightsOf({ dump: {} });
-    expect(await rights.canSeeAll(GUESTS)).toMatchObject({
+    expect(summed(await rights.canSeeAll(GUESTS))).toMatchObject({
       coverage: 'partial',
       hidden: [{ what: 'guests', privilege: 'VM.Audit', path: '/vms' }],
     });
@@ -65,12 +66,14 @@ describe('coverage of a filtered list', () => {
 
   test('a privilege held at the root but not propagated is not enough', async () => {
     const { rights } = rightsOf({ dump: { '/': { 'VM.Audit': 0, 'Sys.Audit': 1 } } });
-    expect((await rights.canSeeAll(GUESTS)).coverage).toBe('partial');
+    expect(summed(await rights.canSeeAll(GUESTS)).coverage).toBe('partial');
   });
 
   test("a listed parent path with a 0 doesn't hide what is inherited from the root", async () => {
     const { rights } = rightsOf({ dump: { ...ROOT, '/nodes': { 'Sys.Audit': 0 } } });
-    expect((await rights.canSeeAll({ privilege: 'Sys.Audit', under: '/nodes', what: 'figures' })).coverage).toBe('complete');
+    expect(summed(await rights.canSeeAll({ privilege: 'Sys.Audit', under: '/nodes', what: 'figures' })).coverage).toBe(
+      'complete',
+    );
   });
 
   test('NoAccess on one guest is detected by querying its exact path', async () => {
@@ -78,46 +81,48 @@ describe('coverage of a filtered list', () => {
       dump: ROOT,
       acl: [{ path: '/vms/105', ugid: 'mcp@pve!ro', type: 'token', roleid: 'NoAccess' }],
     });
-    expect(await rights.canSeeAll(GUESTS)).toMatchObject({ coverage: 'partial', hidden: [{ path: '/vms/105' }] });
+    expect(summed(await rights.canSeeAll(GUESTS))).toMatchObject({ coverage: 'partial', hidden: [{ path: '/vms/105' }] });
   });
 
   test("an entry for the token's owner applies, but an entry for another user doesn't", async () => {
     const entry = (ugid: string) => [{ path: '/vms/105', ugid, type: 'user', roleid: 'NoAccess' }];
-    expect((await rightsOf({ dump: ROOT, acl: entry('mcp@pve') }).rights.canSeeAll(GUESTS)).coverage).toBe('partial');
-    expect((await rightsOf({ dump: ROOT, acl: entry('alice@pve') }).rights.canSeeAll(GUESTS)).coverage).toBe('complete');
+    expect(summed(await rightsOf({ dump: ROOT, acl: entry('mcp@pve') }).rights.canSeeAll(GUESTS)).coverage).toBe('partial');
+    expect(summed(await rightsOf({ dump: ROOT, acl: entry('alice@pve') }).rights.canSeeAll(GUESTS)).coverage).toBe('complete');
   });
 
   test("a group entry applies if the token's owner is a member", async () => {
     const acl = [{ path: '/vms/105', ugid: 'ops', type: 'group', roleid: 'NoAccess' }];
-    expect((await rightsOf({ dump: ROOT, acl, groups: ['ops'] }).rights.canSeeAll(GUESTS)).coverage).toBe('partial');
-    expect((await rightsOf({ dump: ROOT, acl, groups: ['other'] }).rights.canSeeAll(GUESTS)).coverage).toBe('complete');
+    expect(summed(await rightsOf({ dump: ROOT, acl, groups: ['ops'] }).rights.canSeeAll(GUESTS)).coverage).toBe('partial');
+    expect(summed(await rightsOf({ dump: ROOT, acl, groups: ['other'] }).rights.canSeeAll(GUESTS)).coverage).toBe('complete');
   });
 
   test('a deeper role that also has the privilege hides nothing', async () => {
     const { rights } = rightsOf({ dump: ROOT, acl: [{ path: '/vms/105', ugid: 'mcp@pve', type: 'user', roleid: 'PVEVMUser' }] });
-    expect((await rights.canSeeAll(GUESTS)).coverage).toBe('complete');
+    expect(summed(await rights.canSeeAll(GUESTS)).coverage).toBe('complete');
   });
 
   test.each(['/pool/secret', '/pool'])('unknown if NoAccess on %s may hide members, and the path is reported', async (path) => {
     const { rights } = rightsOf({ dump: ROOT, acl: [{ path, ugid: 'mcp@pve', type: 'user', roleid: 'NoAccess' }] });
-    expect(await rights.canSeeAll(GUESTS)).toMatchObject({ coverage: 'unknown', why: [expect.stringContaining(path)] });
+    expect(summed(await rights.canSeeAll(GUESTS))).toMatchObject({ coverage: 'unknown', why: [expect.stringContaining(path)] });
   });
 
   test('any other role on a pool only adds rights on its members', async () => {
     const acl = [{ path: '/pool/web', ugid: 'mcp@pve', type: 'user', roleid: 'PVEPoolUser' }];
-    expect((await rightsOf({ dump: ROOT, acl }).rights.canSeeAll(GUESTS)).coverage).toBe('complete');
+    expect(summed(await rightsOf({ dump: ROOT, acl }).rights.canSeeAll(GUESTS)).coverage).toBe('complete');
   });
 
   test('NoAccess on all guests removes the path from the dump, which must not count as complete', async () => {
     const acl = [{ path: '/vms', ugid: 'mcp@pve!ro', type: 'token', roleid: 'NoAccess' }];
-    expect(await rightsOf({ dump: { ...ROOT, '/vms': {} }, acl }).rights.canSeeAll(GUESTS)).toMatchObject({
+    expect(summed(await rightsOf({ dump: { ...ROOT, '/vms': {} }, acl }).rights.canSeeAll(GUESTS))).toMatchObject({
       coverage: 'partial',
       hidden: [{ path: '/vms' }],
     });
   });
 
   test("an ACL that the token can't see isn't treated as empty", async () => {
-    expect((await rightsOf({ dump: { ...ROOT, '/access': {} }, acl: [] }).rights.canSeeAll(GUESTS)).coverage).toBe('unknown');
+    expect(summed(await rightsOf({ dump: { ...ROOT, '/access': {} }, acl: [] }).rights.canSeeAll(GUESTS)).coverage).toBe(
+      'unknown',
+    );
   });
 
   test('unknown if the privilege does not propagate but another role does', async () => {
@@ -126,13 +131,13 @@ describe('coverage of a filtered list', () => {
       { path: '/vms', ugid: 'mcp@pve', type: 'user', roleid: 'PVEAuditor', propagate: 0 },
       { path: '/vms', ugid: 'mcp@pve', type: 'user', roleid: 'PVEPoolUser', propagate: 1 },
     ];
-    expect((await rightsOf({ dump, acl }).rights.canSeeAll(GUESTS)).coverage).toBe('unknown');
-    expect((await rightsOf({ dump, acl: acl.slice(0, 1) }).rights.canSeeAll(GUESTS)).coverage).toBe('complete');
+    expect(summed(await rightsOf({ dump, acl }).rights.canSeeAll(GUESTS)).coverage).toBe('unknown');
+    expect(summed(await rightsOf({ dump, acl: acl.slice(0, 1) }).rights.canSeeAll(GUESTS)).coverage).toBe('complete');
   });
 
   test("unknown, never complete, if the ACL can't be read", async () => {
     const { rights } = rightsOf({ dump: { '/': { 'VM.Audit': 1 } } });
-    expect(await rights.canSeeAll(GUESTS)).toMatchObject({
+    expect(summed(await rights.canSeeAll(GUESTS))).toMatchObject({
       coverage: 'unknown',
       why: [expect.stringContaining('Sys.Audit on /access')],
     });
@@ -146,7 +151,7 @@ describe('coverage of a filtered list', () => {
       roleid: 'NoAccess',
     }));
     const { rights, asked } = rightsOf({ dump: ROOT, acl: many });
-    expect((await rights.canSeeAll(GUESTS)).coverage).toBe('unknown');
+    expect(summed(await rights.canSeeAll(GUESTS)).coverage).toBe('unknown');
     expect(asked.length).toBeLessThan(8);
   });
 });

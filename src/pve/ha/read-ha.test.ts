@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
+import { summed } from '../../../test/support/summed.ts';
 import { ApiError } from '../../api/errors.ts';
 import { findLrm, heartbeatAge, parseHaGroups, parseHaRules, parseHaStatus, readHa, silentFor } from './read-ha.ts';
 
@@ -103,7 +104,7 @@ describe('T28 groups or rules are read on every release', () => {
       stubCall((path) => (path.endsWith('/groups') ? MIGRATED : path.endsWith('/rules') ? [] : status)),
       'all',
     );
-    expect(reading).toMatchObject({
+    expect(summed(reading)).toMatchObject({
       coverage: 'complete',
       problems: [],
       data: { placement: 'migrated', groups: undefined, rules: [] },
@@ -135,7 +136,7 @@ describe('T28 groups or rules are read on every release', () => {
       }, '8.4.1'),
     );
     expect(asked).not.toContain('/cluster/ha/rules');
-    expect(reading).toMatchObject({ coverage: 'complete', data: { placement: 'groups', rules: undefined } });
+    expect(summed(reading)).toMatchObject({ coverage: 'complete', data: { placement: 'groups', rules: undefined } });
   });
 });
 
@@ -143,7 +144,7 @@ test('a failed request affects only one part; the call fails only if every reque
   const broken = new ApiError('timeout', 'no answer');
   const partly = await readHa(stubCall((path) => (path.endsWith('/current') ? broken : [])));
   expect(partly.data.status).toBeUndefined();
-  expect(partly).toMatchObject({ coverage: 'partial', problems: [{ kind: 'timeout' }] });
+  expect(summed(partly)).toMatchObject({ coverage: 'partial', problems: [{ kind: 'timeout' }] });
   const forbidden = new ApiError('forbidden', 'Not allowed.', { needs: { privilege: 'Sys.Audit', path: '/' } });
   await expect(readHa(stubCall(() => forbidden))).rejects.toMatchObject({
     kind: 'forbidden',

@@ -1,6 +1,7 @@
 import { createSimulatedClock } from 'fake-proxmox/simulated-clock.ts';
 import { describe, expect, test, vi } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
+import { summed } from '../../../test/support/summed.ts';
 import type { SortKey } from '../../answer/spec.ts';
 import { withTimeout } from '../../api/call.ts';
 import { ApiError, cancelledError } from '../../api/errors.ts';
@@ -164,7 +165,7 @@ describe('slow guests', () => {
     const { results, lateCount, gaps } = await readEachGuest(call, onNodes(100, 2), read);
     expect(results.filter(({ guest }) => guest.node === 'pve2')).toHaveLength(50);
     expect(lateCount).toBe(34);
-    expect(gaps).toMatchObject({ coverage: 'partial', why: [expect.stringMatching(/34 of 100 .* node=.* pve1\)/)] });
+    expect(summed(gaps)).toMatchObject({ coverage: 'partial', why: [expect.stringMatching(/34 of 100 .* node=.* pve1\)/)] });
   });
 });
 

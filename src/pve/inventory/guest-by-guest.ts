@@ -10,7 +10,7 @@ import type { Paged, SortKey } from '../../answer/spec.ts';
 import { counted, shortList } from '../../answer/units.ts';
 import { collectOutcomes, type ItemOutcome } from '../../api/fan-out.ts';
 import { problemGaps, unreadGaps } from '../../api/make-gaps.ts';
-import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { type Gaps, mergeGaps } from '../../api/reading.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { phrase, variable } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
@@ -127,5 +127,5 @@ function inVmidOrder<G extends Guest>(guests: readonly G[]): readonly G[] {
 /** If even the first guest of a page takes too long, it is reported and skipped; otherwise the cursor would never advance. */
 function skippedGuestGaps({ node, vmid }: Guest): Gaps {
   const message = phrase`Guest ${variable('vmid', vmid)} was not read in time.`;
-  return { ...NO_GAPS, problems: [{ where: { node, vmid }, kind: 'timeout', message, about: ['details'] }], coverage: 'partial' };
+  return problemGaps([{ where: { node, vmid }, kind: 'timeout', message, about: ['details'] }]);
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { NO_GAPS } from '../../api/reading.ts';
+import { gapsWith } from '../../../test/support/summed.ts';
 import { guestCounts, isActive, isManaged } from './guest-state.ts';
 import { parseInventory } from './parse-inventory.ts';
 
@@ -13,7 +13,7 @@ test('a count of zero is unknown if guests may be hidden, and so is the running 
     { type: 'qemu', vmid: 102, node: 'c', status: 'running' },
   ]);
   const counts = (coverage: 'complete' | 'partial') =>
-    Object.fromEntries([...guestCounts(inventory, { ...NO_GAPS, coverage })].map(([node, c]) => [node, [c.guests, c.running]]));
+    Object.fromEntries([...guestCounts(inventory, gapsWith(coverage))].map(([node, c]) => [node, [c.guests, c.running]]));
   expect(counts('complete')).toEqual({ a: [2, 1], b: [0, 0], c: [1, undefined] });
   expect(counts('partial')).toEqual({ a: [2, 1], b: [undefined, undefined], c: [1, undefined] });
 });

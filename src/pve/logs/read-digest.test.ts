@@ -1,6 +1,7 @@
 import { giveJournal, type JournalRow } from 'fake-proxmox/world/journal.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Harness, openHarness } from '../../../test/support/harness.ts';
+import { summed } from '../../../test/support/summed.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { type Call, createCall } from '../api/call.ts';
 import { readDigests, readLastDayDigests, readShortDigest } from './read-digest.ts';
@@ -17,7 +18,7 @@ test('a short read stops at 10,000 lines and says so, and the deep read goes on'
   const busy = Array.from({ length: 11_000 }, (_, n): JournalRow => [DAY - 7 * n, 'kernel: tick', 6]);
   giveJournal(h.demo.world, 'pve1', [[2 * DAY, 'app[7]: tick', 6], [23 * HOUR, DISK_ERROR, 6], ...busy]);
   const short = await readLastDayDigests(createCall(h.session), ['pve1']);
-  expect(short).toMatchObject({ coverage: 'partial', data: [{ isWhole: false, faults: [] }] });
+  expect(summed(short)).toMatchObject({ coverage: 'partial', data: [{ isWhole: false, faults: [] }] });
   expect(short.data[0]?.linesRead).toBeLessThanOrEqual(10_000);
 
   const now = h.demo.now() / 1000;
@@ -25,7 +26,7 @@ test('a short read stops at 10,000 lines and says so, and the deep read goes on'
   expect(earlier.data).toMatchObject([{ isWhole: false }]);
 
   const deep = await readDigests(createCall(h.session), ['pve1'], { from: now - DAY, to: now });
-  expect(deep).toMatchObject({
+  expect(summed(deep)).toMatchObject({
     coverage: 'complete',
     data: [{ isWhole: true, hasBaseline: true, faults: [{ device: 'sdb' }] }],
   });
@@ -34,7 +35,7 @@ test('a short read stops at 10,000 lines and says so, and the deep read goes on'
 test("a journal that gives no line at all isn't taken for a quiet one", async () => {
   h.demo.faults.add({ kind: 'changed', match: /journal/, times: 1, change: () => ({ body: '{"data":[' }) });
   const read = await readLastDayDigests(createCall(h.session), ['pve1']);
-  expect(read).toMatchObject({ coverage: 'partial', data: [{ isWhole: false, linesRead: 0 }] });
+  expect(summed(read)).toMatchObject({ coverage: 'partial', data: [{ isWhole: false, linesRead: 0 }] });
 });
 
 test('a call reads the last day of each node once', async () => {
@@ -72,8 +73,8 @@ test('a third node waits until one of two is done, also if it is asked for separ
 
 test.each(['switched-off', 'needs-logs'] as const)('a caller whose access is %s sends no request', async (journal) => {
   const call = createCall(h.session, { journal });
-  expect(await readLastDayDigests(call, ['pve1'])).toMatchObject({ data: [], coverage: 'partial' });
-  expect(await readShortDigest(call, 'pve1', { from: 0, to: HOUR })).toMatchObject({ data: [], coverage: 'partial' });
+  expect(summed(await readLastDayDigests(call, ['pve1']))).toMatchObject({ data: [], coverage: 'partial' });
+  expect(summed(await readShortDigest(call, 'pve1', { from: 0, to: HOUR }))).toMatchObject({ data: [], coverage: 'partial' });
   expect(call.stats.requests).toBe(0);
 });
 

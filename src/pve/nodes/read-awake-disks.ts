@@ -3,9 +3,9 @@
 import { counted } from '../../answer/units.ts';
 import { addToBacklog, backlogFirst } from '../../api/backlog.ts';
 import { toApiError } from '../../api/errors.ts';
-import { fanOut } from '../../api/fan-out.ts';
-import { capGaps } from '../../api/make-gaps.ts';
-import { complete, type Reading, withGaps } from '../../api/reading.ts';
+import { fanOut, lateGaps } from '../../api/fan-out.ts';
+import { capGaps, problemGaps } from '../../api/make-gaps.ts';
+import { complete, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { type Disk, readDisks } from './read-disks.ts';
 import { isUnreadable, readSmart } from './read-smart.ts';
@@ -92,7 +92,7 @@ async function readHealthPerDisk(
   const lateReason = `time ran out for ${lateDisks.length} of the ${counted(disks.length, 'disk')} on ${node}`;
   return withGaps(
     disks.map((disk) => checkedDisks.get(disk) ?? asSkipped(disk)),
-    lateDisks.length === 0 ? gaps : { ...gaps, why: [lateReason] },
+    lateDisks.length === 0 ? gaps : mergeGaps(problemGaps(gaps.problems), lateGaps(lateReason)),
   );
 }
 

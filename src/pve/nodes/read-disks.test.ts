@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
+import { summed } from '../../../test/support/summed.ts';
 import { ApiError } from '../../api/errors.ts';
 import { judgeDisk } from '../../health/disks/disk-health.ts';
 import { judgePool } from '../../health/disks/zfs-health.ts';
@@ -172,6 +173,9 @@ test('directories are sorted by path', () => {
 
 test('a node without ZFS has no pools, but any other failure is an error', async () => {
   const failing = (reason: string) => stubCall(() => new ApiError('upstream', reason, { reason }));
-  expect(await readZfsPools(failing('zfsutils-linux not installed'), 'n1')).toMatchObject({ data: [], coverage: 'complete' });
+  expect(summed(await readZfsPools(failing('zfsutils-linux not installed'), 'n1'))).toMatchObject({
+    data: [],
+    coverage: 'complete',
+  });
   await expect(readZfsPools(failing('got timeout'), 'n1')).rejects.toThrow('got timeout');
 });

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
+import { summed } from '../../../test/support/summed.ts';
 import { ApiError } from '../../api/errors.ts';
 import { parseInventory } from '../inventory/parse-inventory.ts';
 import { MAX_NETWORK_READS, parseIpamStatus, readAddressSources } from './read-address-sources.ts';
@@ -44,7 +45,7 @@ describe('sources', () => {
         ];
       return rights(path);
     }, '7.4');
-    const { data, problems, why } = await readAddressSources(call, many, { addresses: true, vnets: false });
+    const { data, problems, why } = summed(await readAddressSources(call, many, { addresses: true, vnets: false }));
     expect(problems).toEqual([]);
     expect(why).toEqual([`only the interfaces of ${MAX_NETWORK_READS} of 39 nodes were read`]);
     expect(asked.filter((a) => a.startsWith('/nodes/'))).toHaveLength(MAX_NETWORK_READS);

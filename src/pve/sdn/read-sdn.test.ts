@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
+import { summed } from '../../../test/support/summed.ts';
 import { ApiError } from '../../api/errors.ts';
 import { MAX_SUBNET_READS, parseSdnFabrics, parseSdnObjects, readSdn, SDN_SECTIONS, zoneNodes } from './read-sdn.ts';
 
@@ -105,7 +106,7 @@ describe('reading', () => {
     const call = stubCall((path) => (path === '/access/permissions' ? rights : []));
     const { data, ...gaps } = await readSdn(call, new Set(sections));
     expect(data.installed).toBe(true);
-    expect(gaps.coverage).toBe(coverage);
+    expect(summed(gaps).coverage).toBe(coverage);
     const hidden = [{ what: 'SDN objects', privilege: 'SDN.Audit', path: '/sdn' }];
     expect(gaps.hidden).toEqual(coverage === 'complete' ? [] : hidden);
   });
@@ -113,9 +114,11 @@ describe('reading', () => {
   test('missing SDN packages are not an error', async () => {
     const missing = new ApiError('unsupported-by-this-release', 'no such path', { status: 501 });
     expect(
-      await readSdn(
-        stubCall(() => missing, '7.4-3'),
-        ALL,
+      summed(
+        await readSdn(
+          stubCall(() => missing, '7.4-3'),
+          ALL,
+        ),
       ),
     ).toMatchObject({ coverage: 'complete', problems: [], data: { installed: false } });
   });
@@ -125,7 +128,7 @@ describe('reading', () => {
       stubCall((path) => (path.endsWith('/dns') ? new ApiError('timeout', 'no answer') : path.endsWith('/all') ? {} : [])),
       ALL,
     );
-    expect(reading).toMatchObject({
+    expect(summed(reading)).toMatchObject({
       coverage: 'partial',
       problems: [{ kind: 'timeout' }],
       data: { installed: true, zones: [], dns: undefined },
@@ -160,7 +163,7 @@ describe('reading', () => {
       return [{ subnet: `z-${vnet}`, cidr: '10.0.0.0/24' }];
     });
     const reading = await readSdn(call, new Set(['subnets']));
-    expect(reading).toMatchObject({ coverage: 'complete', data: { vnetsLeft: 5, vnets: undefined } });
+    expect(summed(reading)).toMatchObject({ coverage: 'complete', data: { vnetsLeft: 5, vnets: undefined } });
     expect(reading.data.subnets).toHaveLength(MAX_SUBNET_READS - 1);
   });
 

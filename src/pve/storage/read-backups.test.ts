@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
+import { summed } from '../../../test/support/summed.ts';
 import { ApiError } from '../../api/errors.ts';
 import { readStorageBackups } from './read-backups.ts';
 
@@ -27,7 +28,7 @@ const SPACE = { 'Datastore.Audit': 1, 'Datastore.AllocateSpace': 1 };
 
 test('finds a renamed backup even though guest privileges cannot reveal it', async () => {
   const { call, asked } = callWith(SPACE);
-  const { data, coverage } = await readStorageBackups(call, { ...place, plugin: 'nfs' });
+  const { data, coverage } = summed(await readStorageBackups(call, { ...place, plugin: 'nfs' }));
   expect(data.map((b) => [b.volid, b.source])).toEqual([
     [RENAMED, 'dry-run'],
     [NAMED, 'content'],
@@ -38,7 +39,7 @@ test('finds a renamed backup even though guest privileges cannot reveal it', asy
 
 test('if the dry run returns nothing, renamed backups may be missing', async () => {
   const { call } = callWith(SPACE, null);
-  const { data, coverage, problems } = await readStorageBackups(call, { ...place, plugin: 'nfs' });
+  const { data, coverage, problems } = summed(await readStorageBackups(call, { ...place, plugin: 'nfs' }));
   expect(data.map((b) => b.volid)).toEqual([NAMED]);
   expect(coverage).toBe('partial');
   expect(problems).toMatchObject([{ kind: 'malformed-answer', where: place }]);
@@ -51,7 +52,7 @@ test('skips the dry run with Datastore.Allocate, for a single guest, or on a bac
     [SPACE, { plugin: 'pbs' }],
   ] as const) {
     const { call, asked } = callWith(rights);
-    expect((await readStorageBackups(call, { ...place, ...query })).coverage).toBe('complete');
+    expect(summed(await readStorageBackups(call, { ...place, ...query })).coverage).toBe('complete');
     expect(asked).toEqual(['content']);
   }
 });

@@ -1,5 +1,5 @@
 import { fanOut } from '../../api/fan-out.ts';
-import { type Reading, withGaps } from '../../api/reading.ts';
+import { coverageOf, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { type Guest, type GuestType, type Inventory, queryableStorages, type StorageRow } from '../inventory/inventory.ts';
 import { parseVolumes, type Volume } from './read-storage-content.ts';
@@ -27,7 +27,7 @@ export interface GuestVolumes {
  */
 export async function readGuestVolumes(call: Call, inventory: Inventory): Promise<Reading<GuestVolumes | undefined>> {
   const privilegeGaps = await call.rights.canSeeAll({ privilege: 'VM.Config.Disk', under: '/vms', what: 'guest disks' });
-  if (privilegeGaps.coverage !== 'complete') return { data: undefined, ...privilegeGaps };
+  if (coverageOf(privilegeGaps) !== 'complete') return { data: undefined, ...privilegeGaps };
   const { results, gaps } = await fanOut(
     call,
     planListings(inventory),

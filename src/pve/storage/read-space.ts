@@ -1,7 +1,7 @@
 import { attempt } from '../../api/attempt.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { boolOf, listOf, numberOf, textOf } from '../../api/lenient.ts';
-import { type Reading, withGaps } from '../../api/reading.ts';
+import { coverageOf, type Reading, withGaps } from '../../api/reading.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import { type Call, createCall } from '../api/call.ts';
 import { WouldHang } from '../api/hang-gate.ts';
@@ -69,7 +69,7 @@ export async function readVerifiedState(
     .filter((node) => !hasDeadStorage(node, inventory))
     .flatMap((node) => findSuspects(call, node, inventory, nodesWithStuckStatd.has(node)) ?? []);
   silentStorages.push(...(await withoutSlowNodes(call, suspicions)));
-  const isConfirmed = perNode.gaps.problems.length === 0 && perNode.gaps.why === undefined;
+  const isConfirmed = coverageOf(perNode.gaps) === 'complete';
   return withGaps({ free, silentStorages, isConfirmed }, perNode.gaps);
 }
 

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
+import { summed } from '../../../test/support/summed.ts';
 import { readStorageContent } from './read-storage-content.ts';
 
 const rights = {
@@ -15,14 +16,14 @@ const read = (plugin: string) =>
   );
 
 test.each(['iscsi', 'iscsidirect'])('%s: LUNs have no owner, so guest privileges do not reveal them', async (plugin) => {
-  expect(await read(plugin)).toMatchObject({
+  expect(summed(await read(plugin))).toMatchObject({
     coverage: 'partial',
     hidden: [{ what: 'LUNs on san', privilege: 'Datastore.Allocate', path: '/storage/san' }],
   });
 });
 
 test('on other storages, the guest privilege is enough to see disks', async () => {
-  expect(await read('lvmthin')).toMatchObject({ coverage: 'complete', hidden: [] });
+  expect(summed(await read('lvmthin'))).toMatchObject({ coverage: 'complete', hidden: [] });
 });
 
 test('a response without a list is an error, not an empty storage', async () => {

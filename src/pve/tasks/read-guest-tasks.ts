@@ -1,6 +1,7 @@
 /** Reads a guest's latest tasks, and picks those that are running or whose problem is unresolved. */
 
 import { attempt } from '../../api/attempt.ts';
+import { hiddenGaps } from '../../api/make-gaps.ts';
 import { type Gaps, type Hidden, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { Call } from '../api/call.ts';
@@ -43,7 +44,7 @@ export async function readGuestTasks(
   const droppedGaps = taskList.data === undefined ? NO_GAPS : await readDroppedGaps(call, guest, taskList.data);
   return {
     ...taskList,
-    ...mergeGaps(taskList, droppedGaps, { problems: [], coverage: seesAllUsers ? 'complete' : 'partial', hidden }),
+    ...mergeGaps(taskList, droppedGaps, hiddenGaps(hidden)),
   };
 }
 

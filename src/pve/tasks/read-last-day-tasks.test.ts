@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
+import { summed } from '../../../test/support/summed.ts';
 import { parseInventory } from '../inventory/parse-inventory.ts';
 import { readLastDayTasks } from './read-last-day-tasks.ts';
 import { readTasks } from './read-tasks.ts';
@@ -44,7 +45,7 @@ describe('failed tasks in the last 24 hours', () => {
       ...many(33, 'a', 9 * HOUR, 'no space left'),
       ...many(2, 'b', HOUR, 'x'),
     ]);
-    const { data, coverage } = await readLastDayTasks(call, inventory);
+    const { data, coverage } = summed(await readLastDayTasks(call, inventory));
     expect(failed(data?.problemTasks)).toBe(35);
     expect(data?.cut).toEqual([]);
     expect(coverage).toBe('complete');
@@ -81,9 +82,9 @@ describe('failed tasks in the last 24 hours', () => {
   test('are incomplete if a busy node does not respond or exceeds the task limit', async () => {
     const busy = many(30, 'a', HOUR, 'x');
     const mute = await readLastDayTasks(clusterOf(busy, false).call, inventory);
-    expect([failed(mute.data?.problemTasks), mute.data?.cut, mute.coverage]).toEqual([25, ['a'], 'partial']);
+    expect([failed(mute.data?.problemTasks), mute.data?.cut, summed(mute).coverage]).toEqual([25, ['a'], 'partial']);
     const full = await readLastDayTasks(clusterOf(many(501, 'a', HOUR, 'x')).call, inventory);
-    expect([full.data?.cut, full.why]).toEqual([['a'], ['only the newest tasks of a were read']]);
+    expect([full.data?.cut, summed(full).why]).toEqual([['a'], ['only the newest tasks of a were read']]);
   });
 
   test('leave out consoles, which end with an error when someone closes them', async () => {

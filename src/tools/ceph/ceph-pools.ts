@@ -2,7 +2,7 @@
 
 import { counted, formatBytes, wholePercent } from '../../answer/units.ts';
 import { attemptReading } from '../../api/attempt.ts';
-import { type Reading, withGaps } from '../../api/reading.ts';
+import { coverageOf, type Reading, withGaps } from '../../api/reading.ts';
 import { describeRuleShortage, osdUsage } from '../../health/ceph/ceph-parts.ts';
 import { describePoolCopies, poolRisks } from '../../models/placement/ceph-risks.ts';
 import { CEPH_FULL_RATIO, freeSpaceInPool, tightestTakeover } from '../../models/storage/ceph-room.ts';
@@ -38,11 +38,11 @@ export function readPoolUsers(call: Call, inventory: Inventory, map: CephMap): P
   return attemptReading(async () => {
     const { data: definitions, ...definitionGaps } = await readStorageDefinitions(call);
     const withProblems = (map.pools ?? []).filter((pool) => poolProblems(map, pool).length > 0);
-    const seesAll = definitionGaps.coverage === 'complete' && !hasExternalMonitors(definitions);
+    const seesAll = coverageOf(definitionGaps) === 'complete' && !hasExternalMonitors(definitions);
     if (storagesOnPools(definitions, withProblems).length === 0)
       return withGaps({ definitions, configs: [], isComplete: seesAll }, definitionGaps);
     const [{ data: configs, ...gaps }, guestGaps] = await Promise.all([readGuestsForCeph(call, inventory), guestCoverage(call)]);
-    const isComplete = seesAll && guestGaps.coverage === 'complete' && gaps.coverage === 'complete';
+    const isComplete = seesAll && coverageOf(guestGaps) === 'complete' && coverageOf(gaps) === 'complete';
     return withGaps({ definitions, configs, isComplete }, definitionGaps, gaps, guestGaps);
   });
 }

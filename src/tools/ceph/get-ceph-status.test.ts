@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
 import { linesOf, onlineNodesIn, recordOf, tableOf } from '../../../test/support/read-answer.ts';
 import { FIRST_PAGE, stubCall } from '../../../test/support/stub-call.ts';
+import { summed } from '../../../test/support/summed.ts';
 import { ApiError } from '../../api/errors.ts';
 import { getCephStatus } from './get-ceph-status.ts';
 
@@ -140,8 +141,8 @@ test('pools that could not be read make the answer partial', async () => {
     FIRST_PAGE,
   );
   expect(answer.sections['pools']).toBeUndefined();
-  expect(answer.gaps.coverage).toBe('partial');
-  expect(answer.gaps.why).toContain('pools not read, because none of the nodes checked has Ceph');
+  expect(summed(answer.gaps).coverage).toBe('partial');
+  expect(summed(answer.gaps).why).toContain('pools not read, because none of the nodes checked has Ceph');
 });
 
 test.each(['8.4', '7.4'] as const)('works on release %s', async (release) => {

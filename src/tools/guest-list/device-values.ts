@@ -7,6 +7,7 @@
  */
 
 import { formatBytes, totalSize } from '../../answer/units.ts';
+import { coverageOf } from '../../api/reading.ts';
 import { type GuestDisk, isIsoImage } from '../../pve/guests/guest-disks.ts';
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
@@ -28,7 +29,7 @@ export function vlansOf({ nics }: GuestConfig, facts: GuestFacts): GuestValue {
   const cell = nics.map((nic) => `${vlanOf(nic, facts) ?? NOT_SET}${nic.trunks ? ` (trunks ${nic.trunks})` : ''}`);
   const vlans = nics.map((nic) => vlanOf(nic, facts));
   const trunks = nics.flatMap((nic) => nic.trunks?.split(';') ?? []);
-  const mayLackVnet = facts.vnets !== undefined && facts.vnets.coverage !== 'complete';
+  const mayLackVnet = facts.vnets !== undefined && coverageOf(facts.vnets) !== 'complete';
   const mayHaveUnknownVlan = mayLackVnet && vlans.includes(undefined);
   if (!mayHaveUnknownVlan) return { cell, items: vlans, trunks };
   // A card has no tag, but may get one from a VNet that couldn't be read.

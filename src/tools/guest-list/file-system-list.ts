@@ -4,7 +4,8 @@ import { priorityOf } from '../../answer/priority.ts';
 import { bytes, int, percent, type RowOf, type SortKey, text } from '../../answer/spec.ts';
 import { counted, formatPercent, inSentence } from '../../answer/units.ts';
 import { visiblePrefix } from '../../api/gap-words.ts';
-import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { omissionGaps } from '../../api/make-gaps.ts';
+import { type Gaps, mergeGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readGuestFileSystems } from '../../pve/guests/read-guest-file-systems.ts';
@@ -52,7 +53,7 @@ export async function listFileSystems(call: Call, guests: readonly Guest[], inve
     ...firstLines([measuredGuestCount > 0 && verdict, `File system usage is known for ${measuredGuestCount} of ${running}`]),
     priority: priorityOf({ warning: [nearlyFullCount > 0] }),
     gapsToHighlight: fileSystems,
-    gapsAlreadyInHeadline: { ...NO_GAPS, why: fileSystems.why },
+    gapsAlreadyInHeadline: omissionGaps(...fileSystems.omissions),
     sections: {
       filesystems: {
         rows,

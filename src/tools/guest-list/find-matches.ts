@@ -12,7 +12,7 @@
 import { ApiError } from '../../api/errors.ts';
 import { unreadGaps } from '../../api/make-gaps.ts';
 import { type Outage, outagesBehind } from '../../api/outage.ts';
-import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { coverageOf, type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { poolCoverage, staleInventoryGaps } from '../../pve/inventory/inventory-gaps.ts';
@@ -77,7 +77,7 @@ export async function findMatches(
   // A guest that is listed without a pool may be in one that the token can't see.
   const needsPools = columns.some(({ name }) => name === 'pool');
   const poolGaps = needsPools ? await poolCoverage(call) : NO_GAPS;
-  const seesAllPools = poolGaps.coverage === 'complete';
+  const seesAllPools = coverageOf(poolGaps) === 'complete';
   const search = await applyConditions(call, { inventory, seesAllPools }, listed, question);
   const { examined: allGuests, remaining: notRuledOut } = search;
 

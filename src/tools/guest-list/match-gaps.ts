@@ -11,6 +11,7 @@
  */
 
 import type { Answer } from '../../answer/answer.ts';
+import { hiddenGaps } from '../../api/make-gaps.ts';
 import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
@@ -40,7 +41,7 @@ function findGapsAlreadyInHeadline(call: Call, list: MatchList, undecidedGaps: G
   const { population, query, outcome: search } = list;
   // The headline is "This token can't see any guests", so it has said what is hidden.
   const seesNoGuests = noGuestsVisible(population.inventory, population.coverage) !== undefined;
-  if (seesNoGuests) return { ...NO_GAPS, hidden: population.coverage.hidden };
+  if (seesNoGuests) return hiddenGaps(population.coverage.hidden);
   if (!query.hasWhere) return undefined;
 
   // The search was finished, but time ran out while further columns were read. The headline doesn't say that yet.

@@ -2,6 +2,7 @@
 
 import { inSentence } from '../../answer/units.ts';
 import { attempt } from '../../api/attempt.ts';
+import { notCheckedGaps } from '../../api/make-gaps.ts';
 import { type Gaps, mergeGaps, NO_GAPS, NOT_ASKED } from '../../api/reading.ts';
 import type { FactName } from '../../health/all-facts.ts';
 import type { SubjectExamination } from '../../health/subject/examine-subject.ts';
@@ -36,13 +37,13 @@ export async function readSkippedOnGuest(
   const names = inSentence([...nameSkippedFacts(GUEST_FACT_LABELS, examination), ...skippedDisks, 'backup targets']);
   // `textFor` drops this suggestion if the caller lacks check_health.
   const suggestion = onlyWith('check_health', ` (see check_health vmid=${isOneOfSeveral ? '' : guest.vmid})`);
-  return mergeGaps(diskPrivilege, { ...NO_GAPS, expectedGaps: [{ what: names + textFor(call.missing, suggestion) }] });
+  return mergeGaps(diskPrivilege, notCheckedGaps({ what: names + textFor(call.missing, suggestion) }));
 }
 
 /** Returns an expected gap for the node's data that was skipped because the guest shows no symptom. */
 export function skippedOnNode(examination: SubjectExamination | undefined, suggestion = ''): Gaps {
   const names = inSentence(nameSkippedFacts(NODE_FACT_LABELS, examination));
-  return names === '' ? NO_GAPS : { ...NO_GAPS, expectedGaps: [{ what: `the node's ${names}${suggestion}` }] };
+  return names === '' ? NO_GAPS : notCheckedGaps({ what: `the node's ${names}${suggestion}` });
 }
 
 function nameSkippedFacts(labels: FactLabels, examination: SubjectExamination | undefined): readonly string[] {

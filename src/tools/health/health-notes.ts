@@ -4,6 +4,7 @@
  *     Note: This covers only pve2, not the cluster as a whole.
  */
 
+import { notCheckedGaps } from '../../api/make-gaps.ts';
 import { type Gaps, NO_GAPS } from '../../api/reading.ts';
 import { checkArgument } from '../../findings/check.ts';
 import { CHECK } from '../../findings/check-ids.ts';
@@ -68,5 +69,5 @@ export function sparedAgentGaps({ area = [], node }: CheckSelection, checks: rea
   const isSpared = area.includes('disks') && !checks.some(({ id }) => id === CHECK.vmFileSystemFillingUp);
   if (!isSpared || !guests.some(isRunningVm)) return NO_GAPS;
   const args = `${checkArgument(CHECK.vmFileSystemFillingUp)}${node === undefined ? '' : ` node=${node}`}`;
-  return { ...NO_GAPS, expectedGaps: [{ what: `file systems inside VMs (see check_health ${args})` }] };
+  return notCheckedGaps({ what: `file systems inside VMs (see check_health ${args})` });
 }

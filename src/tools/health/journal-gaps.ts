@@ -3,7 +3,7 @@
  * searched. As a rule, the last line, "Not checked", says so. If `check=` names a check of the journal, the headline does.
  */
 
-import { unreadGaps } from '../../api/make-gaps.ts';
+import { notCheckedGaps, unreadGaps } from '../../api/make-gaps.ts';
 import { type Gaps, NO_GAPS } from '../../api/reading.ts';
 import type { Check } from '../../health/engine/define-check.ts';
 import type { Examination } from '../../health/run/examine.ts';
@@ -26,7 +26,7 @@ export function requiredJournalGaps(args: CheckSelection, checks: readonly Check
 export function journalGaps(call: Call, examination: Examination): Gaps {
   if (whyNoJournal(examination) === undefined) return NO_GAPS;
   // If the journal is allowed and still unread, it is listed after "Hidden from this token:".
-  return { ...NO_GAPS, expectedGaps: [{ what: 'the journal', isOfToken: call.journal === 'allowed' }] };
+  return notCheckedGaps({ what: 'the journal', isOfToken: call.journal === 'allowed' });
 }
 
 /** Reports an unread journal in the view's table of what wasn't checked. */

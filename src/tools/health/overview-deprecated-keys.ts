@@ -9,7 +9,7 @@
 import { bytes, deprecated, duration, extra, int, list, number, percent, table, text, time } from '../../answer/spec.ts';
 import { optional } from '../../api/attempt.ts';
 import { byText, vmidOf } from '../../api/lenient.ts';
-import type { Reading } from '../../api/reading.ts';
+import { coverageOf, type Reading } from '../../api/reading.ts';
 import type { Examination } from '../../health/run/examine.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -64,7 +64,7 @@ export function readNextVmid(call: Call): Promise<Reading<number | undefined>> {
 }
 
 export function guestTotals({ inventory: { guests }, base }: Examination) {
-  const seesAllGuests = base.guests.coverage === 'complete';
+  const seesAllGuests = coverageOf(base.guests) === 'complete';
   // The token sees no guests, but there may be some, so zeros would mislead.
   if (guests.length === 0 && !seesAllGuests) return undefined;
   const states = guests.filter((g) => !g.template).map(({ status }) => status);

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
 import { tableOf } from '../../../test/support/read-answer.ts';
 import { FIRST_PAGE, stubCall } from '../../../test/support/stub-call.ts';
+import { summed } from '../../../test/support/summed.ts';
 import { ApiError } from '../../api/errors.ts';
 import { getSdn } from './get-sdn.ts';
 
@@ -163,7 +164,7 @@ describe('SDN that is unused, not installed or not loaded', () => {
       FIRST_PAGE,
     );
     expect(answer.headline).toMatch(/^SDN is not in use\.$/);
-    expect(answer.gaps.coverage).toBe('complete');
+    expect(summed(answer.gaps).coverage).toBe('complete');
   });
 
   test('a node that has not loaded the latest configuration is not an error', async () => {

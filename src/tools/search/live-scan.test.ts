@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { guestOf } from '../../../test/support/guest-of.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
+import { summed } from '../../../test/support/summed.ts';
 import { ApiError } from '../../api/errors.ts';
 import { parseGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { queryableGuests, scanLive } from './live-scan.ts';
@@ -47,7 +48,7 @@ describe('privileges and releases', () => {
   test('a release that does not report container addresses leaves a gap', async () => {
     const { scan, paths } = await asked('7.4', { '/vms': { 'VM.Monitor': 1 } }, [guestOf({ vmid: 200, type: 'lxc' })]);
     expect(paths).not.toContain('/nodes/{node}/lxc/{vmid}/interfaces');
-    expect(scan.gaps.why?.[0]).toContain('addresses of containers');
+    expect(summed(scan.gaps).why?.[0]).toContain('addresses of containers');
   });
 });
 

@@ -1,6 +1,6 @@
 import { attemptReading } from '../../api/attempt.ts';
 import { capGaps } from '../../api/make-gaps.ts';
-import { type Reading, withGaps } from '../../api/reading.ts';
+import { coverageOf, type Reading, withGaps } from '../../api/reading.ts';
 import { checkArgument } from '../../findings/check.ts';
 import { CHECK } from '../../findings/check-ids.ts';
 import { createVolumeJudge, type PlacedDisk, type VolumeUse } from '../../models/placement/volume-use.ts';
@@ -44,9 +44,9 @@ export async function readVolumeUses<V extends PlacedDisk>(
   const findUses = (configs: typeof ownerScan.configs): ReadonlyMap<V, VolumeUse> => {
     const useOf = createVolumeJudge({
       guests: inventory.guests,
-      seesAll: guestGaps.coverage === 'complete',
+      seesAll: coverageOf(guestGaps) === 'complete',
       disks: new Map(configs.map(({ guest, config }) => [guest.vmid, config.disks])),
-      replication: replication.coverage === 'complete' ? replication.data?.jobs.map(({ job }) => job) : undefined,
+      replication: coverageOf(replication) === 'complete' ? replication.data?.jobs.map(({ job }) => job) : undefined,
       definitions: definitions.data,
     });
     return new Map(volumes.map((volume) => [volume, useOf(volume)]));

@@ -2,7 +2,7 @@
 
 import { fanOut } from '../../api/fan-out.ts';
 import { capGaps, problemGaps } from '../../api/make-gaps.ts';
-import { type Gaps, type Hidden, type Reading, type Where, withGaps } from '../../api/reading.ts';
+import { coverageOf, type Gaps, type Hidden, type Reading, type Where, withGaps } from '../../api/reading.ts';
 import { markUnfinishedSnapshots } from '../../models/backups/mark-unfinished.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
@@ -68,7 +68,7 @@ export async function readVolumesByStorage(
 }
 
 export function toStorageVolumes(storage: Storage, volumes: readonly PlacedVolume[], gaps: Gaps): StorageVolumes {
-  return { storage, volumes, isRead: gaps.problems.length === 0, isComplete: gaps.coverage === 'complete' };
+  return { storage, volumes, isRead: gaps.problems.length === 0, isComplete: coverageOf(gaps) === 'complete' };
 }
 
 /** Reads one of several storages, and labels its volumes with their node if it is local. */

@@ -4,7 +4,7 @@
  */
 
 import { attempt } from '../../api/attempt.ts';
-import { mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { isExpectedOmission, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { LineGroup } from '../../logs/digest.ts';
 import { problemLinesIn } from '../../logs/digest-lines.ts';
 import { directDependenciesOf } from '../../models/dependencies/direct-dependencies.ts';
@@ -71,6 +71,6 @@ async function readOnNode(
   const details = { guest: guestOnNode, config, live: live.data, network: network.data, dependencies: traced.data.dependencies };
   const loggedGuest = await readLoggedGuest(call, digest, details);
   // A guest without an agent reports no addresses, which is no gap in a timeline.
-  const lacksAgent = network.expectedGaps !== undefined;
+  const lacksAgent = network.omissions.some(isExpectedOmission);
   return withGaps(loggedGuest.data, lacksAgent ? NO_GAPS : network, live, traced, loggedGuest);
 }

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { digestOfRows, repeated } from '../../../test/support/digest.ts';
+import { gapsWith } from '../../../test/support/summed.ts';
 import { summaryOf } from '../../answer/summary.ts';
 import { capGaps } from '../../api/make-gaps.ts';
 import { type Gaps, NO_GAPS } from '../../api/reading.ts';
@@ -15,7 +16,7 @@ test('an empty timeline is an all-clear only if the journal and everything else 
   const isClear = (gaps: Gaps, hasJournal: boolean) =>
     summaryOf(timelineLines([], SPAN, { incidents: [], gaps, hasJournal })).startsWith('Nothing stands out in the journal');
   expect([isClear(NO_GAPS, true), isClear(NO_GAPS, false)]).toEqual([true, false]);
-  expect(isClear({ ...NO_GAPS, coverage: 'partial' }, true)).toBe(false);
+  expect(isClear(gapsWith('partial'), true)).toBe(false);
 });
 
 test('routine events are no all-clear for a period that was read only in part', () => {
@@ -25,7 +26,7 @@ test('routine events are no all-clear for a period that was read only in part', 
 
 test("the page's title is an all-clear only if everything was read", () => {
   const titleOf = (gaps: Gaps, hasJournal: boolean) => timelineLines([], SPAN, { incidents: [], gaps, hasJournal }).title;
-  expect([titleOf(NO_GAPS, false), titleOf({ ...NO_GAPS, coverage: 'partial' }, true)]).not.toContain(titleOf(NO_GAPS, true));
+  expect([titleOf(NO_GAPS, false), titleOf(gapsWith('partial'), true)]).not.toContain(titleOf(NO_GAPS, true));
 });
 
 test('a fencing leads the text and the page', () => {

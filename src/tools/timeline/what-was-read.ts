@@ -1,7 +1,7 @@
 /** How much of its period a timeline has read, so that the view can tell a quiet node from an unread one. */
 
 import { bool, extra, list, record, table, text, time } from '../../answer/spec.ts';
-import type { Gaps } from '../../api/reading.ts';
+import { coverageOf, type Gaps } from '../../api/reading.ts';
 import type { Inventory } from '../../pve/inventory/inventory.ts';
 import type { TimelineQuery, TimelineSources } from './read-sources.ts';
 
@@ -30,7 +30,7 @@ export function whatWasRead(
     if (digest === undefined) return { node, journal: status === 'offline' ? 'offline' : 'unread' };
     return { node, journal: digest.isWhole && digest.from <= query.from ? 'read' : 'partly', journal_from: digest.from };
   });
-  const hasGaps = gaps.coverage !== 'complete' || gaps.problems.length > 0 || moreTasks;
+  const hasGaps = coverageOf(gaps) !== 'complete' || moreTasks;
   const isWhole = !hasGaps && nodes.every(({ journal }) => journal === 'read');
   return { period: { from: query.from, to: query.to, is_whole: isWhole, ...words }, nodes };
 }

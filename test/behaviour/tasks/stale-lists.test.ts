@@ -8,6 +8,7 @@ import { hadStartedBy, parseTasks, readTasks, type TaskQuery } from '../../../sr
 import { listRecentTasks } from '../../../src/tools/tasks/list-recent-tasks.ts';
 import { DAY, HOUR } from '../../../src/util/time/durations.ts';
 import { FIRST_PAGE, stubCall } from '../../support/stub-call.ts';
+import { summed } from '../../support/summed.ts';
 
 const AUDIT = { 'Sys.Audit': 1 };
 const now = Math.floor(Date.now() / 1000);
@@ -41,8 +42,7 @@ function nodeWith(rows: readonly ReturnType<typeof row>[], live: unknown = { sta
   });
 }
 
-const saysReach = ({ why = [] }: { readonly why?: readonly string[] | undefined }) =>
-  why.some((reason) => reason.includes('reaches back'));
+const saysReach = (gaps: Parameters<typeof summed>[0]) => summed(gaps).why.some((reason) => reason.includes('reaches back'));
 
 describe.each<[string, Partial<TaskQuery>]>([
   ['all tasks', {}],

@@ -4,6 +4,7 @@ import { placesOf, readDatastores } from '../../../src/pbs/datastores/read-datas
 import { readSyncJobs } from '../../../src/pbs/jobs/read-jobs.ts';
 import { groupText, readAllGroups } from '../../../src/pbs/snapshots/read-groups.ts';
 import { readSnapshots, readSnapshotsOf } from '../../../src/pbs/snapshots/read-snapshots.ts';
+import { summed } from '../../support/summed.ts';
 import { openRecordedServer, type PbsToken } from './replay.ts';
 
 const OFFICE = { datastore: 'main', namespace: 'office' };
@@ -17,7 +18,10 @@ describe('what a token is told that it lacks', () => {
     ['nouser', 'partial', ['Datastore.Audit /datastore', 'Remote.Audit /remote']],
   ])('%s', async (token, coverage, lacking) => {
     const jobs = await readSyncJobs(openRecordedServer(token).reader());
-    expect([jobs.coverage, jobs.hidden.map(({ privilege, path }) => `${privilege} ${path}`)]).toEqual([coverage, lacking]);
+    expect([summed(jobs).coverage, jobs.hidden.map(({ privilege, path }) => `${privilege} ${path}`)]).toEqual([
+      coverage,
+      lacking,
+    ]);
   });
 
   test('a refused token is a problem of that server, not of the call', async () => {
