@@ -1,5 +1,4 @@
 import { renderTables } from '../../src/answer/render-tables.ts';
-import { withEarlierNames } from '../../src/answer/with-earlier-names.ts';
 import { NO_GAPS } from '../../src/api/reading.ts';
 import { catalog } from '../../src/tools/catalog.ts';
 
@@ -8,7 +7,7 @@ export function csvColumns(): Record<string, string> {
   const headers = catalog.flatMap(({ name: tool, output }) => {
     const sections = Object.fromEntries(Object.entries(output).map(([name, { form }]) => [name, form === 'table' ? [] : {}]));
     const answer = { headline: '', sections, gaps: NO_GAPS };
-    const { tables } = renderTables(withEarlierNames(tool, output), answer, { cursorFor: () => '' });
+    const { tables } = renderTables(output, answer, { cursorFor: () => '' });
     return tables.map(({ name, keys }) => [`${tool} ${name}`, keys.join()]);
   });
   return Object.fromEntries(headers);

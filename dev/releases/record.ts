@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { csvColumns } from './csv-columns.ts';
-import { addToReleasedSurface, output, program, surfaceOf } from './surface.ts';
+import { output, program, RELEASED_COLUMNS, RELEASED_SURFACE, sortSurface, surfaceOf } from './surface.ts';
 
 const [name, checkout = '.'] = process.argv.slice(2);
 if (name === undefined) throw new Error('usage: npm run record-release -- NAME [BUILT CHECKOUT]');
@@ -24,8 +24,11 @@ const caller = /^\s*(\{.*\})\s*$/ms.exec(
 );
 
 mkdirSync(folder, { recursive: true });
-addToReleasedSurface(surface);
-if (checkout === '.') save('columns.json', json(csvColumns()));
+// Another checkout is an older release, of which only the saved files still matter.
+if (checkout === '.') {
+  writeFileSync(RELEASED_SURFACE, json(sortSurface(surface)));
+  writeFileSync(RELEASED_COLUMNS, json(csvColumns()));
+}
 save(
   'settings',
   `PROXMOX_URL=${urls.join()}\nPROXMOX_TOKEN_ID=${tokenId}\nPROXMOX_TOKEN_SECRET=${tokenSecret}\nPROXMOX_TIMEOUT=30\n`,

@@ -1,6 +1,6 @@
 /** Lists what programs can rely on in a built checkout, from the outside, so that it works for every release alike. */
 import { spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from '@modelcontextprotocol/client';
 import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
@@ -37,17 +37,13 @@ const COMMANDS = [
 export const program = (root: string): string => join(root, 'dist/mcp-proxmox.mjs');
 const distinct = (names: readonly string[] | null): string[] => [...new Set(names)].sort();
 
-/** Holds every name that any release has offered. It only grows, so its diff shows what a release adds. */
-const RELEASED_SURFACE = 'test/contract/releases/surface.json';
+/** What the last release offered. Each release replaces both files, so their diffs show what it adds and removes. */
+export const RELEASED_SURFACE = 'test/contract/releases/surface.json';
+export const RELEASED_COLUMNS = 'test/contract/releases/columns.json';
 
-export function readReleasedSurface(): Surface {
-  return JSON.parse(readFileSync(RELEASED_SURFACE, 'utf8'));
-}
-
-export function addToReleasedSurface(surface: Surface): void {
-  const released = new Map(Object.entries(readReleasedSurface()));
-  const merged = Object.entries(surface).map(([kind, names]) => [kind, distinct([...(released.get(kind) ?? []), ...names])]);
-  writeFileSync(RELEASED_SURFACE, `${JSON.stringify(Object.fromEntries(merged), undefined, 1)}\n`);
+/** Sorts the names of each kind, so that the file's diff is short. */
+export function sortSurface(surface: Surface): Readonly<Record<string, readonly string[]>> {
+  return Object.fromEntries(Object.entries(surface).map(([kind, names]) => [kind, distinct(names)]));
 }
 
 export function output(root: string, ...args: readonly string[]): string {

@@ -1,9 +1,9 @@
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { NO_GAPS } from '../api/reading.ts';
 import type { Answer, Rendered, RenderOptions } from './answer.ts';
 import { decodeCursor, encodeCursor } from './cursor.ts';
 import { renderAnswer } from './render.ts';
-import { deprecated, entries, list, type OutputSpec, prose, record, table, text, verbatim, whole } from './spec.ts';
+import { entries, list, type OutputSpec, prose, record, table, text, verbatim, whole } from './spec.ts';
 import { withoutCursor } from './text-lines.ts';
 
 const output: OutputSpec = {
@@ -113,14 +113,6 @@ it("keeps the key cursor for the paged table's rows", () => {
 it('shows the last piece of a value that has shrunk since the previous page', () => {
   const rest = [{ section: 'log', from: 0, piece: 5, to: 1, of: 1 }];
   expect(wordsIn([render({ log: 'item1x' }, { rest })])).toEqual(['item1x']);
-});
-
-it('offers the rest of a section once, although an earlier name repeats it', () => {
-  const offerRest = vi.fn(() => ({ cursor: 'rest', call: 'REST' }));
-  const withOldName = { ...output, old: { ...deprecated(output.sets), from: 'sets' } };
-  const options = { form: 'structured', maxChars: 3_000, now: 0, redacted: 0, cursorFor: () => '', offerRest } as const;
-  renderAnswer(withOldName, { headline: 'Things.', sections: { sets: rowsOf(300) }, gaps: NO_GAPS }, options);
-  expect(offerRest).toHaveBeenLastCalledWith([expect.objectContaining({ section: 'sets' })]);
 });
 
 it("doesn't repeat the answer's steps with its rest", () => {

@@ -23,10 +23,8 @@ export function sliceOf(section: Section, start: Remainder, room: number): Secti
       return { ...table, rows: units, slice };
     }
     case 'record': {
-      // A column under an old name reads its value `from` the current one. Here it gets a copy, because the two columns may have
-      // reached different pieces.
-      const { units, slice } = takeUnits(section.columns, start, ([name, { from = name, ...column }]) =>
-        splitCell(name, section.row[from], column).map((value) => ({ name, column, value })),
+      const { units, slice } = takeUnits(section.columns, start, ([name, column]) =>
+        splitCell(name, section.row[name], column).map((value) => ({ name, column, value })),
       );
       const row: Row = Object.fromEntries(units.map(({ name, value }) => [name, value]));
       return { ...section, columns: units.map(({ name, column }) => [name, column] as const), row, slice };

@@ -51,13 +51,6 @@ test('tools lists those of the file that --settings names, which must exist', as
   expect(JSON.parse((await runCliInProcess(words)).stdout).map(({ toolset }) => toolset)).toContain('ceph');
 });
 
-test.each(['--windows', '--no-windows'])('client-config takes %s, but does not offer it', async (flag) => {
-  expect((await runCliInProcess(['client-config', 'cursor', flag])).code).toBe(0);
-  const { stdout } = await runCliInProcess(['client-config', '--help']);
-  expect(stdout).toContain('--windows and --no-windows are still accepted.');
-  expect(stdout).not.toContain(`\n  ${flag}`);
-});
-
 test.each(['serve', 'tools', 'call', 'client-config'])('the help of %s offers the preset small', async (command) => {
   expect((await runCliInProcess([command, '--help'])).stdout).toMatch(/default,\s+all,\s+small/);
 });

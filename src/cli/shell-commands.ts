@@ -50,7 +50,6 @@ export function addShellCommands(program: Command, setExitCode: (code: ExitCode)
     .addArgument(new Argument('<client>', 'which client').choices(CLIENT_IDS))
     .option('--demo', 'use the demo cluster')
     .option('--settings <path>', 'the settings file (default: ~/.config/mcp-proxmox.env)')
-    .addOption(new Option('--env-file <path>').hideHelp())
     .addOption(
       new Option('--secret <how>', 'where the client takes the settings from: a file, its environment, or a prompt').choices([
         'file',
@@ -68,9 +67,6 @@ export function addShellCommands(program: Command, setExitCode: (code: ExitCode)
     .option('--pbs-fingerprint <sha256>', 'its pinned certificate')
     .option('--toolsets <list>', 'default, all, small, or names separated by commas')
     .option('--name <name>', 'name of the server in the client')
-    .addOption(new Option('--windows').hideHelp())
-    .addOption(new Option('--no-windows').hideHelp())
-    .addHelpText('after', '\n--windows and --no-windows are still accepted.')
     .option('--link', 'print only the link that opens the client')
     .option('--write', "add it to the client's file, and keep a backup")
     .option('--dry-run', 'show what --write would change')

@@ -1,7 +1,6 @@
 import type { Tool as ListedTool } from '@modelcontextprotocol/server';
 import { z } from 'zod';
 import { outputSchema } from '../answer/output-schema.ts';
-import { withEarlierNames } from '../answer/with-earlier-names.ts';
 import { isInToolsets } from '../config/toolsets.ts';
 import { pbs } from '../pbs/api/product.ts';
 import { formFor, type Tool } from '../toolkit/define-tool.ts';
@@ -54,7 +53,7 @@ export function describeTool(tool: Tool, structured: boolean): ListedTool {
     title: tool.title,
     description: tool.description,
     inputSchema: objectSchema(tool.schema),
-    ...(structured ? { outputSchema: objectSchema(outputSchema(withEarlierNames(tool.name, tool.output))) } : {}),
+    ...(structured ? { outputSchema: objectSchema(outputSchema(tool.output)) } : {}),
     annotations: { readOnlyHint: true, destructiveHint: false, idempotentHint: true, openWorldHint: false },
     _meta: { 'anthropic/searchHint': tool.searchHint },
   };

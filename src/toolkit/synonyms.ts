@@ -1,7 +1,4 @@
-/**
- * Aliases that people and models try for parameters and values. They aren't listed in the tool schemas, so they cost no tokens.
- * After a rename, add the old name here.
- */
+/** Aliases that people and models try for parameters and values. They aren't listed in the tool schemas, so they cost no tokens. */
 
 /** Aliases for each parameter. */
 export const PARAMETER_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
@@ -58,7 +55,7 @@ export const VALUE_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   ok: ['success', 'successful', 'succeeded'],
   available: ['active', 'online', 'enabled'],
   inactive: ['offline', 'unavailable', 'unreachable', 'down'],
-  'no-usable-backup-found': ['no-usable-backup', 'job-but-no-backup', 'no-backup', 'none'],
+  'no-usable-backup-found': ['no-usable-backup', 'no-backup', 'none'],
   'no-job': ['uncovered', 'unprotected', 'not covered'],
   images: ['disk', 'disks', 'image', 'vm disks'],
   iso: ['isos', 'iso images', 'cd'],

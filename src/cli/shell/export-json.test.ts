@@ -77,17 +77,6 @@ test('has a row once that every page of a scan repeats', async () => {
   expect((await exportJson(scanOutput, scanOf(page, page))).structured).toMatchObject(page);
 });
 
-test('joins the paged table under its earlier name too', async () => {
-  const output = { ...scanOutput, issues: { ...scanOutput.findings, from: 'findings' } };
-  const pageWith = (id: string) => ({ findings: [{ id }], issues: [{ id }] });
-  const scan = scanOf(pageWith('a'), pageWith('b'));
-  const asList = async (cursor: string | undefined) => {
-    const page = await scan(cursor);
-    return { ...page, tables: { ...page.tables, isUnfinished: false } };
-  };
-  expect((await exportJson(output, asList)).structured?.['issues']).toEqual([{ id: 'a' }, { id: 'b' }]);
-});
-
 test('fails if a later page says that no server responded', async () => {
   const scan = scanOf({}, {});
   const outcome = await exportJson(scanOutput, async (cursor) => ({

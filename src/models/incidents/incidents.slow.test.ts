@@ -246,10 +246,10 @@ describe('boots', () => {
       [4_900, BOOT],
     );
     expect(tableOf(events).incidents).toMatchObject([
-      { boot: 'abrupt', cause: 'a kill because the host was out of memory' },
+      { boot: 'abrupt', cause: 'a process killed because the host was out of memory' },
       { boot: undefined, fault: 'disk errors' },
       { boot: 'abrupt', cause: 'a crash in the kernel', what: expect.stringContaining('Oops') },
-      { boot: 'abrupt', cause: 'a kill because the host was out of memory' },
+      { boot: 'abrupt', cause: 'a process killed because the host was out of memory' },
     ]);
   });
 
@@ -266,7 +266,7 @@ describe('boots', () => {
       [990, 'systemd-journald[2]: Journal stopped'],
     ];
     const [boot] = tableOf(logged(...shutdown, [500, BOOT])).incidents;
-    expect(boot).toMatchObject({ boot: 'clean', cause: 'trouble with the power supply' });
+    expect(boot).toMatchObject({ boot: 'clean', cause: 'a problem with the power supply' });
   });
 
   test.each([

@@ -37,7 +37,8 @@ test.each([
   const backups = worldOf(h.demo).backups('pbs-main', 'pve1');
   for (const backup of backups.filter(({ vmid }) => vmid === 111))
     Object.assign(backup, { verification: { state: 'failed', upid } });
-  const { structured } = await h.call('check_backup_coverage', { vmid: 111 }, { form: 'structured', maxChars: 100_000 });
+  const args = { vmid: 111, fields: ['state', 'verified'] };
+  const { structured } = await h.call('check_backup_coverage', args, { form: 'structured', maxChars: 100_000 });
   // Without these backups, only an old one on another storage is left.
   const isUsable = state === 'failed-elsewhere';
   expect(structured).toMatchObject({ guests: [isUsable ? { verified: state } : { state: 'stale' }] });

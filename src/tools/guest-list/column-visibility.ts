@@ -1,10 +1,9 @@
 /**
  * Changes which columns of `list_guests` an answer shows. With `where=bios=ovmf`, the text gains a column `bios`, and loses most of
- * the usual ones so that more rows fit. A column is hidden by one of three markers:
+ * the usual ones so that more rows fit. A column is hidden by one of two markers:
  *
- *     extra        shown only on request
- *     detail       left out of the text, but kept in JSON and CSV
- *     deprecated   kept only for older programs
+ *     extra    shown only on request
+ *     detail   left out of the text, but kept in JSON and CSV
  */
 
 import { type Column, detail, text } from '../../answer/spec.ts';
@@ -16,12 +15,7 @@ export function withShownColumns(fields: Fields, names: readonly string[]): Fiel
   return withReplacedColumns(fields, shownColumns);
 }
 
-function withoutMarkers({
-  isOnlyOnRequest: _isOnlyOnRequest,
-  detail: _detail,
-  deprecated: _deprecated,
-  ...column
-}: Column): Column {
+function withoutMarkers({ isOnlyOnRequest: _isOnlyOnRequest, detail: _detail, ...column }: Column): Column {
   return column;
 }
 

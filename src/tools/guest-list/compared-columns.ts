@@ -64,10 +64,7 @@ export function compareColumn(field: string, argument: 'where' | 'by'): Compared
     throw new ApiError('bad-argument', `${argument}: cluster is not a guest's field.`, {
       hint: 'With several clusters, each row names its own, and cluster= selects one.',
     });
-  const { names, table } = resolveFields(GUEST_FIELDS, [field], argument);
-  const [resolved = field] = names;
-  // A name from an earlier release, such as `cores`, stands for today's column.
-  const name = table.columns[resolved]?.from ?? resolved;
+  const [name = field] = resolveFields(GUEST_FIELDS, [field], argument).names;
   const needs = isInInventory(name) ? [] : readColumnOf(name).needs;
   if (needs.includes('backups'))
     throw new ApiError(

@@ -99,9 +99,9 @@ export async function fillTable<E extends TableEntry>(
   };
 }
 
-/** Returns the columns of `fields=` that neither the inventory nor the conditions have filled. Deprecated ones aren't read. */
-function listColumnsToRead({ table, names }: Fields, comparedColumns: readonly string[]): readonly string[] {
-  return names.filter((name) => !isInInventory(name) && !table.columns[name]?.deprecated && !comparedColumns.includes(name));
+/** Returns the columns of `fields=` that neither the inventory nor the conditions have filled. */
+function listColumnsToRead({ names }: Fields, comparedColumns: readonly string[]): readonly string[] {
+  return names.filter((name) => !isInInventory(name) && !comparedColumns.includes(name));
 }
 
 /**

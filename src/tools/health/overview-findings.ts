@@ -71,10 +71,10 @@ function* dropRowsOneByOne(
 }
 
 function versionWithRows(overview: Overview, rows: readonly FindingRow[], omittedCount: number): OverviewVersion {
-  const { sections, sectionsForText, notes = [] } = overview;
+  const { sections, notes = [] } = overview;
   return {
     sections,
-    sectionsForText: { ...sectionsForText, findings: nonEmpty(rows) },
+    sectionsForText: { findings: nonEmpty(rows) },
     omits: omittedCount > 0 ? 'findings' : undefined,
     notes: omittedCount > 0 ? [`check_health lists ${counted(omittedCount, 'more finding')}.`, ...notes] : notes,
   };

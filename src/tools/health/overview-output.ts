@@ -1,11 +1,10 @@
 /** Declares the sections and columns of `get_cluster_overview`. */
 
 import type { Answer } from '../../answer/answer.ts';
-import { extra, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
+import { bytes, detail, extra, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
 import { corosyncTable } from '../../health/run/read-corosync-addresses.ts';
 import { alarmCountsColumns } from './counts-record.ts';
 import { findingColumns } from './finding-rows.ts';
-import { DEPRECATED_OVERVIEW } from './overview-deprecated-keys.ts';
 import { verdictSpec } from './verdict-record.ts';
 import { viewTables } from './view-tables.ts';
 
@@ -22,14 +21,12 @@ export const overviewOutput = {
     root: percent('root file system usage'),
     running: int('guests'),
     if_node_fails: text('effect of a failure or reboot, based on votes, HA and memory; includes paused guests'),
-    ...DEPRECATED_OVERVIEW.nodes,
   }),
   guests: record({
     off: list(),
     locked: list(),
     suspended: list(),
     busy: list('running tasks'),
-    ...DEPRECATED_OVERVIEW.guests,
   }),
   cluster: record({
     quorum: text(),
@@ -43,12 +40,13 @@ export const overviewOutput = {
     guests: extra(int()),
     running: extra(int()),
     templates: extra(int()),
-    ...DEPRECATED_OVERVIEW.cluster,
+    nodes: extra(int()),
+    online: extra(int()),
+    storage: detail(bytes('available storages, counting shared space once')),
   }),
   corosync: corosyncTable,
   verdict: verdictSpec,
   ...viewTables,
-  ...DEPRECATED_OVERVIEW.sections,
 };
 
 export type Overview = Answer<typeof overviewOutput>;

@@ -23,7 +23,7 @@ test('it is stopped in lists and in its live status, which has no uptime', async
   const { structured: list } = await lab.ask('list_guests', { status: 'stopped' }, STRUCTURED);
   expect(list.guests.map(({ vmid }) => vmid)).toEqual([100, 101]);
   const { structured } = await lab.ask('get_guest_status', { vmid: 100 }, STRUCTURED);
-  expect(structured.status).toMatchObject({ status: 'stopped', qmp_status: 'prelaunch', lock: 'backup' });
+  expect(structured.status).toMatchObject({ status: 'stopped', lock: 'backup' });
   expect(Object.keys(structured.status).filter((key) => key.startsWith('uptime'))).toEqual([]);
 });
 

@@ -130,7 +130,7 @@ test.each([
   ['a file system whose reserve may be all that is left', 'unknown', oneNodeWith(DIRECTORY, 95, Number.NaN)],
   ['a file system with a little room', 'available', oneNodeWith(DIRECTORY, 95, 1)],
 ])('%s is %s', async (_, state, cluster) => {
-  for (const tool of ['list_storage', 'check_capacity', 'get_cluster_overview']) {
+  for (const tool of ['list_storage', 'check_capacity']) {
     const { answer } = await askLive(cluster, tool, {});
     expect(
       rowsOf(answer['storages']).map((row) => row['state'] ?? 'available'),

@@ -30,11 +30,11 @@ test.each([
 });
 
 test('review_access gives a change behind its risk, and its other commands only look', async () => {
-  const rows = tableOf((await h.call('review_access', { fields: ['code', 'command', 'fix', 'change'] })).text, 'findings');
+  const rows = tableOf((await h.call('review_access', { fields: ['code', 'command', 'change'] })).text, 'findings');
   expect(rows.find((row) => row['code'] === 'token-expired')?.['change']).toMatch(
     /^This deletes .+\. Run: `pveum user token remove .+`$/,
   );
-  expect(rows.flatMap((row) => [row['command'], row['fix']]).flatMap((line) => changesIn(line || 'none'))).toEqual([]);
-  const { structured } = await h.call('review_access', {}, { form: 'structured' });
-  expect(structured?.['findings']).toContainEqual(expect.objectContaining({ fix: 'pveum acl list' }));
+  expect(rows.flatMap((row) => changesIn(row['command'] || 'none'))).toEqual([]);
+  const { structured } = await h.call('review_access', { fields: ['command'] }, { form: 'structured' });
+  expect(structured?.['findings']).toContainEqual(expect.objectContaining({ command: 'pveum acl list' }));
 });

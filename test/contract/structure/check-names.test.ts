@@ -11,5 +11,5 @@ test('each check has one name, and each name a check', () => {
 test('the source calls checks by their names, except in the tables of ids', () => {
   const sources = listRepoFiles('./src/').filter((file) => file.endsWith('.ts') && !file.endsWith('.test.ts'));
   const withIds = sources.filter((file) => /'P(?:VE|BS)-[A-Z]\d\d'/.test(readFileSync(file, 'utf8')));
-  expect(withIds.toSorted()).toEqual(['src/answer/earlier-releases.ts', 'src/findings/check-ids.ts']);
+  expect(withIds.toSorted()).toEqual(['src/findings/check-ids.ts', 'src/findings/former-check-ids.ts']);
 });

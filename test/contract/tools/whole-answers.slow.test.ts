@@ -1,7 +1,6 @@
 /** Whatever an answer cuts can be reached: every tool gets long lists and values, and only its own offers are followed. */
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, it } from 'vitest';
-import { EARLIER_NAMES } from '../../../src/answer/earlier-releases.ts';
 import { isLabelledLine } from '../../../src/answer/text-lines.ts';
 import { declarationOf } from '../../../src/server/dispatch.ts';
 import type { Tool } from '../../../src/toolkit/define-tool.ts';
@@ -27,13 +26,11 @@ const examples = {
 const QUOTED_COMMENT = 'the end of a comment that a finding or a name quotes';
 const QUOTING_TOOLS = ['check_health', 'get_cluster_overview', 'get_backup_server'];
 
-/** The rows, values and lines of a structured answer. Sections under their earlier names only repeat others. */
-function dataUnits(tool: string, structured): string[] {
+/** The rows, values and lines of a structured answer. */
+function dataUnits(structured): string[] {
   const { summary, shown, notes, next, cursor, problems, hidden, redacted, coverage, coverage_why, ...sections } = structured;
   const partsOf = (data) => (typeof data === 'string' ? data.split('\n') : Array.isArray(data) ? data : Object.entries(data));
-  return Object.entries(sections)
-    .filter(([name]) => EARLIER_NAMES[tool]?.sections?.[name] === undefined)
-    .flatMap(([, data]) => partsOf(data).map((part) => JSON.stringify(part)));
+  return Object.values(sections).flatMap((data) => partsOf(data).map((part) => JSON.stringify(part)));
 }
 
 /** The same for a text. Its first two lines count the rows of their page, and a page leaves out the columns that are blank on it. */
@@ -56,9 +53,8 @@ function wordsOf(text: string): string[] {
 }
 
 /** Returns the rows, values and lines that the whole answer has, and the pages lack. */
-function findMissingUnits(tool: string, whole: ToolOutcome, pages: readonly ToolOutcome[]): string[] {
-  const unitsOf = ({ text, structured }: ToolOutcome) =>
-    structured === undefined ? textUnits(text) : dataUnits(tool, structured);
+function findMissingUnits(whole: ToolOutcome, pages: readonly ToolOutcome[]): string[] {
+  const unitsOf = ({ text, structured }: ToolOutcome) => (structured === undefined ? textUnits(text) : dataUnits(structured));
   const units = new Set(pages.flatMap(unitsOf));
   const words = new Set(pages.flatMap(({ text }) => wordsOf(text)));
   // A row that no page can hold comes in pieces.
@@ -94,7 +90,7 @@ it.each(catalog.map((tool) => [tool.name, tool]))(
       const whole = await demos.ask(name, args, { form, maxChars: 2 ** 28, tables: true });
       const pages = await followCursors((given) => demos.ask(name, given, { form, maxChars: MAX_CHARS }), args);
       expect.soft(Math.max(...pages.map(({ text }) => text.length)), call).toBeLessThanOrEqual(MAX_CHARS);
-      expect.soft(findMissingUnits(name, whole, pages), call).toEqual([]);
+      expect.soft(findMissingUnits(whole, pages), call).toEqual([]);
       if (!QUOTING_TOOLS.includes(name)) expect.soft(findMissingItems(pages), call).toEqual([]);
     }
   },
