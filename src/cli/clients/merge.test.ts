@@ -181,16 +181,15 @@ describe('TOML files', () => {
   it("replaces only this server's tables", () => {
     const { text: merged, change } = merge('codex', text);
     expect(change).toBe('replaced');
-    expect(merged).toBe(
-      text.replace(/\[mcp_servers\.'proxmox'\][\s\S]*A = "1"/, `${mine}\n\n[mcp_servers.proxmox.env]\nA = "1"`),
-    );
+    expect(merged).toContain(text.slice(0, text.indexOf('command = "old"')));
+    expect(merged).toContain('command = "node"\nargs = [ "/x.mjs", "--demo" ]\n');
+    expect(merged).toContain(text.slice(text.indexOf('A = "1"')));
     expect(merge('codex', merged).change).toBe('none');
   });
 
   it.each([
     ['a broken file', 'a = 1\nb = ', 'line 2 is not TOML'],
-    ['a key that it would miss', '[mcp_servers."pro\\u0078mox"]\ncommand = "x"', 'cannot edit safely'],
-    ['a nested array that looks like a table', '[mcp_servers.proxmox]\nargs = [\n["a"]\n]', 'cannot edit safely'],
+    ['an inline table of other servers', 'mcp_servers = { files = { command = "f" } }', 'cannot edit safely'],
   ])('refuses %s', (_, before, why) => {
     expect(() => merge('codex', before)).toThrow(why);
   });
@@ -210,7 +209,11 @@ describe('TOML files', () => {
     ['an inline table', 'mcp_servers = { proxmox = { command = "x" } }'],
     ['dotted keys', 'mcp_servers.proxmox.command = "x"'],
     ['a key in the parent table', '[mcp_servers]\nproxmox = { command = "x" }'],
-  ])('rejects %s', (_, before) => {
-    expect(() => merge('codex', before)).toThrow(/defines mcp_servers.* without a table of its own/);
+    ['an escaped key', '[mcp_servers."pro\\u0078mox"]\ncommand = "x"'],
+    ['a nested array that looks like a table', '[mcp_servers.proxmox]\nargs = [\n["a"]\n]'],
+    ['a file with a date and a large number', 'at = 2026-01-01\nn = 9007199254740993\n[mcp_servers.proxmox]\ncommand = "x"'],
+  ])('replaces our entry in %s', (_, before) => {
+    const { text: merged, change } = merge('codex', before);
+    expect([change, merge('codex', merged).change]).toEqual(['replaced', 'none']);
   });
 });

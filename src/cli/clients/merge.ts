@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
+import { patch } from '@decimalturn/toml-patch';
 import { parse, TomlError } from 'smol-toml';
 import { BACKUP_SERVER_VARIABLES, CONNECTION_VARIABLES } from '../../config/variables.ts';
 import type { ClientDefinition } from './clients.ts';
 import { type ClientSnippet, listVariableNames } from './entry.ts';
 import { appendJsonc, parseJsonc, setJsonc } from './jsonc-edit.ts';
 import { renderFile, renderToml } from './render.ts';
-import { setToml } from './toml-edit.ts';
 
 /** The new text of a client's file, or why it can't be changed. */
 export type Merged =
@@ -19,6 +19,8 @@ export type Merged =
   | { readonly ok: false; readonly why: string };
 
 type Fields = Readonly<Record<string, unknown>>;
+
+const NOT_EDITABLE = 'the file is written in a way that mcp-proxmox cannot edit safely';
 
 /** The keys of an entry that say how the server starts. Any others are the user's. */
 const LAUNCH_KEYS: readonly string[] = ['type', 'command', 'args', 'url', 'env', 'env_vars'];
@@ -52,23 +54,38 @@ function merge({ root, format }: ClientDefinition, snippet: ClientSnippet, text:
   const existingInputs = asList(oldDocument['inputs']);
   const missingInputs = inputs.filter((input) => !existingInputs.some((other) => asRecord(other)?.['id'] === input.id));
   if (isDeepStrictEqual(servers?.[name], entry) && missingInputs.length === 0) return { ok: true, text, change: 'none' };
-  let mergedText: string;
-  if (format === 'toml') {
-    mergedText = setToml(text, root, name, renderToml(root, name, entry));
-  } else {
-    mergedText = setJsonc(text, [root, name], entry);
-    for (const input of missingInputs) mergedText = appendJsonc(mergedText, ['inputs'], input);
-  }
-  // The edit was made on the raw text, so parse the result and verify that nothing else changed.
   const expectedDocument = {
     ...oldDocument,
     ...(missingInputs.length === 0 ? {} : { inputs: [...existingInputs, ...missingInputs] }),
     [root]: { ...servers, [name]: entry },
   };
-  if (!parsesTo(parseFile, mergedText, expectedDocument))
-    throw new TypeError('the file is written in a way that mcp-proxmox cannot edit safely');
+  let mergedText: string;
+  if (format === 'toml') {
+    // The library would put a new server at the top of the file, on one line.
+    mergedText =
+      servers?.[name] === undefined ? appendToml(text, renderToml(root, name, entry)) : patchToml(text, expectedDocument);
+  } else {
+    mergedText = setJsonc(text, [root, name], entry);
+    for (const input of missingInputs) mergedText = appendJsonc(mergedText, ['inputs'], input);
+  }
+  // The edit was made on the raw text, so parse the result and verify that nothing else changed.
+  if (!parsesTo(parseFile, mergedText, expectedDocument)) throw new TypeError(NOT_EDITABLE);
   const removedVariables = listVariables(earlierEntry).filter((variable) => !listVariables(entry).includes(variable));
   return { ok: true, text: mergedText, change: servers?.[name] === undefined ? 'added' : 'replaced', removedVariables };
+}
+
+function appendToml(text: string, tables: string): string {
+  const lineBreak = text.includes('\r\n') ? '\r\n' : '\n';
+  return text.trimEnd() + `\n\n${tables}`.replaceAll('\n', lineBreak);
+}
+
+function patchToml(text: string, document: Fields): string {
+  try {
+    return patch(text, document);
+  } catch {
+    // The library's own message quotes the file, which may hold secrets.
+    throw new TypeError(NOT_EDITABLE);
+  }
 }
 
 function listVariables(entry: Fields): readonly string[] {
