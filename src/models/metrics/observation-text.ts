@@ -288,7 +288,7 @@ function withinText({ interval }: Observation): string {
  * - `none of the 4 guests compared rose with it`
  */
 export function leadClauses(circumstances: Circumstances): readonly string[] {
-  const { observation, guests, beganAtStart, target, recurs } = circumstances;
+  const { observation, guests, beganAtStart, recurs } = circumstances;
   const task = leadingTask(circumstances);
   const isChange = 'series' in observation;
   const what = observationText(isChange ? { ...observation, along: [] } : observation);
@@ -298,18 +298,8 @@ export function leadClauses(circumstances: Circumstances): readonly string[] {
   if (task !== undefined) parts.push(tasksThenText(observation, [task]));
   // If a task is named, it isn't worth saying that no guest rose.
   if (guests !== undefined && (guests.risen.length > 0 || task === undefined))
-    parts.push(target.kind === 'storage' ? writersText(guests) : `${risenGuestNames(guests)} rose with it`);
+    parts.push(`${risenGuestNames(guests)} rose with it`);
   return parts;
-}
-
-/**
- * Names the guests that wrote to a storage. The wording is cautious: behind a slow climb, even the busiest writer does
- * little, and a guest can write much, but to another storage.
- */
-function writersText(guests: Compared): string {
-  return guests.risen.length === 0
-    ? `${risenGuestNames(guests)} wrote enough to it to explain that`
-    : `of the guests with disks on it, ${risenGuestNames(guests)} wrote most then`;
 }
 
 function risenGuestNames({ risen, compared }: Compared): string {
