@@ -44,6 +44,6 @@ function chooseOldResponses(scope: HealthScope): Reuse['oldResponses'] {
   return scope.subject === undefined && hasManyGuests(scope) ? 'of guests' : undefined;
 }
 
-export function hasManyGuests(scope: Pick<HealthScope, 'base' | 'node' | 'vmid'>): boolean {
+function hasManyGuests(scope: Pick<HealthScope, 'base' | 'node' | 'vmid'>): boolean {
   return guestsToScan(scope).length > FULLY_CHECKED;
 }

@@ -3,7 +3,6 @@
 import type { RankedFinding } from '../../findings/check.ts';
 import { type MissingTools, stepFor, type Words } from '../../util/words/phrase.ts';
 import { optionalSteps } from '../common/details-call.ts';
-import { isCoveredBy, type Reread } from './reread-step.ts';
 
 /** Whether there is a step, and any of it is left without the calls that need a missing tool or an unconfirmed privilege. */
 export function canFollow(step: Words | undefined, missingTools: MissingTools | undefined): boolean {
@@ -11,10 +10,8 @@ export function canFollow(step: Words | undefined, missingTools: MissingTools | 
 }
 
 /** Whether these steps begin with one about `cause`. Also true if there are none, since no other finding's then comes first. */
-export function beginsWithStepFor(cause: RankedFinding, [firstStep]: readonly Words[], reread: Reread | undefined): boolean {
+export function beginsWithStepFor(cause: RankedFinding, [firstStep]: readonly Words[]): boolean {
   if (firstStep === undefined) return true;
-  // Callers put the step that rereads old data first, if there is one.
-  if (isCoveredBy(reread, cause)) return true;
   const stepsToCephOrSdn = optionalSteps([cause]);
   return stepsToCephOrSdn.includes(firstStep);
 }

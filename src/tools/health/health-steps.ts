@@ -18,11 +18,8 @@ import { detailsCallFor, explainingCallFor, optionalSteps, worstCause } from '..
 import { beginsWithStepFor, canFollow } from './first-step.ts';
 import type { Outcome } from './gap-sentences.ts';
 import { leadingProblem, type Question } from './headline.ts';
-import { isCoveredBy, type Reread } from './reread-step.ts';
 
 export interface StepOptions extends Question {
-  /** The step that reads old, cached data anew, if an alarm rests on some. */
-  readonly reread?: Reread;
   /** The steps to suggest last. */
   readonly next: readonly Words[];
 }
@@ -32,9 +29,8 @@ type Problems = readonly FindingGroup<Problem>[];
 
 export function suggestHealthSteps({ verdict, outages }: Outcome, problems: Problems, options: StepOptions): readonly Words[] {
   const { forOutages, forLaggingData } = stepsForOutages(outages);
-  const { reread } = options;
   const forCephOrSdn = optionalSteps(verdict.findings);
-  const laterSteps = [...(reread === undefined ? [] : [reread.step]), ...forLaggingData, ...forCephOrSdn];
+  const laterSteps = [...forLaggingData, ...forCephOrSdn];
   return [...forOutages, ...stepsForLeadingProblem(problems, laterSteps, verdict, options), ...laterSteps, ...options.next];
 }
 
@@ -50,9 +46,7 @@ function stepsForLeadingProblem(
   if (cause === undefined) return [];
   if (namesChecks(options)) return stepsAfterNamedChecks(cause, laterSteps, verdict, options);
 
-  const details = stepsToDetails(cause, options);
-  // A step that reads the finding's data anew names its check too, and so explains it already.
-  return isCoveredBy(options.reread, cause) ? details : [...details, explainingCallFor(cause)];
+  return [...stepsToDetails(cause, options), explainingCallFor(cause)];
 }
 
 /** With `check=`, each row explains its finding and may suggest a call, so fewer steps are needed. */
@@ -65,7 +59,7 @@ function stepsAfterNamedChecks(
   const missingTools = options.context.missing;
   const details = stepsToDetails(cause, options);
   // No other problem's step would come first, so the details are needed only if the row has no call that the caller can make.
-  if (beginsWithStepFor(cause, laterSteps, options.reread)) {
+  if (beginsWithStepFor(cause, laterSteps)) {
     const callInRow = adviceFor(cause.check, cause.finding).next;
     return canFollow(callInRow, missingTools) ? [] : details;
   }

@@ -18,7 +18,6 @@ import { stepToDeepCheck } from './continuation.ts';
 import { beginsWithStepFor, canFollow } from './first-step.ts';
 import { lateSteps } from './late-steps.ts';
 import { isLeftToCheckHealth } from './overview-gaps.ts';
-import { type Reread, suggestReread } from './reread-step.ts';
 
 const JOURNAL_STEP = suggestCall(
   'get_incident_timeline',
@@ -31,33 +30,26 @@ type Problems = readonly FindingGroup<Problem>[];
 
 export function suggestOverviewSteps(call: Call, examination: Examination, problems: Problems): readonly Words[] {
   const { forOutages, forLaggingData } = stepsForOutages(examination.outages);
-  // Set if an alarm rests on old, cached data. Its step reads that data anew.
-  const reread = suggestReread(call, examination);
   const forTimedOutChecks = lateSteps(examination, healthChecks);
   const forCephOrSdn = optionalSteps(examination.verdict.findings);
-  const laterSteps = [...(reread === undefined ? [] : [reread.step]), ...forLaggingData, ...forTimedOutChecks, ...forCephOrSdn];
+  const laterSteps = [...forLaggingData, ...forTimedOutChecks, ...forCephOrSdn];
 
   const skippedJournal = examination.facts.journal.factGaps.some(isLeftToCheckHealth);
   return [
     ...forOutages,
-    ...stepsForWorstProblem(call, problems, laterSteps, reread),
+    ...stepsForWorstProblem(call, problems, laterSteps),
     ...laterSteps,
     ...stepsToSkippedData(examination, problems),
     ...(problems.length === 0 && skippedJournal ? [JOURNAL_STEP] : []),
   ];
 }
 
-function stepsForWorstProblem(
-  call: Call,
-  problems: Problems,
-  laterSteps: readonly Words[],
-  reread: Reread | undefined,
-): readonly Words[] {
+function stepsForWorstProblem(call: Call, problems: Problems, laterSteps: readonly Words[]): readonly Words[] {
   const cause = worstCause(problems);
   if (cause === undefined) return [];
   const detailsCall = detailsCallFor(cause);
   const detailsSteps = detailsCall === undefined ? [] : [detailsCall];
-  if (canFollow(detailsCall, call.missing) || beginsWithStepFor(cause, laterSteps, reread)) return detailsSteps;
+  if (canFollow(detailsCall, call.missing) || beginsWithStepFor(cause, laterSteps)) return detailsSteps;
   // The caller can't ask for details, so another problem's step would come first. `check_health check=` takes that place.
   return [...detailsSteps, explainingCallFor(cause)];
 }
