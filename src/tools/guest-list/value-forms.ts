@@ -2,7 +2,7 @@
 
 import { findField } from '../common/fields.ts';
 import { isSizeWithUnit } from '../common/match-settings.ts';
-import { alternativesIn, type WrittenCondition } from './condition-syntax.ts';
+import type { WrittenCondition } from './condition-syntax.ts';
 import { isRawSetting } from './guest-cells.ts';
 import { GUEST_FIELDS, isInInventory } from './guest-table.ts';
 import { NOT_SET } from './guest-value.ts';
@@ -92,48 +92,4 @@ const NUMBERED_NAMES = words('name hostname node disks');
 function endsInExpression(name: string, text: string): boolean {
   if (formOf(name) === 'address' || !text.endsWith('.*')) return false;
   return NUMBERED_NAMES.includes(name) || !/\d\.\*$/.test(text);
-}
-
-/**
- * Rewrites a list or a simple pattern as a condition: `tags!=a,b` as `tags!=a|b`, and `name~^app` as `name=app*`. The result
- * may still be invalid.
- */
-export function respell(name: string, written: WrittenCondition): WrittenCondition {
-  const { field, operator, value } = written;
-  // `tags=not prod` is not a list.
-  if (/^not?\s/i.test(value)) return written;
-  const hasWords = formOf(name) === 'word' || formOf(name) === 'address';
-  const unwrapped = value.replace(/^\/(.*)\/i?$/, '$1').replace(/^[[{(](.*)[\]})]$/, '$1');
-  const texts = spreadGroup(unwrapped).split(hasWords ? /[|,;\s]+/ : /\s*[|,;]\s*/);
-  const patterns = texts
-    .flatMap(alternativesIn)
-    .filter((text) => text !== '')
-    .map((text) => toWildcards(text, operator.endsWith('~')));
-  const isNegated = operator.startsWith('!');
-  const areAllParts = patterns.every((pattern) => /^\*.+\*$/.test(pattern));
-  // Only a word is compared from its beginning to its end.
-  const needsParts = !hasWords && (operator.endsWith('~') || patterns.some((pattern) => pattern.includes('*')));
-  if (!areAllParts && !needsParts) return { field, operator: isNegated ? '!=' : '=', value: patterns.join('|') };
-  const parts = patterns.map((pattern) => pattern.replace(/^\*|\*$/g, ''));
-  return { field, operator: isNegated ? '!~' : '~', value: parts.join('|') };
-}
-
-/** Turns `^(web|db)-` into `^web-|^db-`. */
-function spreadGroup(value: string): string {
-  const [, before, group, after] = /^([^(|]*)\(([^()]*\|[^()]*)\)([^(|]*)$/.exec(value) ?? [];
-  if (group === undefined) return value;
-  return group
-    .split('|')
-    .map((text) => `${before}${text}${after}`)
-    .join('|');
-}
-
-/** Turns `^app` and `app%` into `app*`. A regular expression is open at each end that has no anchor. */
-function toWildcards(text: string, isPart: boolean): string {
-  const isOpen = isPart || text.startsWith('^') || text.endsWith('$');
-  const opened = isOpen ? `*${text}*`.replace(/^\*\^|\$\*$/g, '') : text;
-  return opened
-    .replace(/(?<!\\)\.[*+]|%/g, '*')
-    .replaceAll('\\.', '.')
-    .replace(/\*+/g, '*');
 }

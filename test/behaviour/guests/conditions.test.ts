@@ -119,7 +119,7 @@ describe('where=', () => {
     [{ where: ['bios>1'] }, 'has values such as'],
     [{ where: ['last_backup>7d'] }, 'check_backup_coverage'],
     [{ where: ['mem_used_30d>1G'] }, 'histories'],
-    [{ where: ['bridge~^vmbr'] }, 'bridge=vmbr*'],
+    [{ where: ['bridge~^vmbr'] }, 'literal text'],
     [{ where: ['cpus>1'], list: 'disks' }, 'list=disks'],
     [{ where: ['cpus>1'], sort: 'disk' }, 'sort=disk'],
     [{ by: 'pool', passthrough: true }, 'passthrough'],
