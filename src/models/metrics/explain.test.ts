@@ -3,7 +3,7 @@ import { between, END, historyOf, taskOf } from '../../../test/support/histories
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { HOUR } from '../../util/time/durations.ts';
 import { textFor } from '../../util/words/phrase.ts';
-import { beganAt, isAccountedFor, type TargetObservation, withTasks } from './explain.ts';
+import { isAccountedFor, type TargetObservation, withTasks } from './explain.ts';
 import { notableIn } from './notable.ts';
 import { historyText } from './observation-text.ts';
 import { observe } from './observe.ts';
@@ -25,24 +25,10 @@ test('a rhythm gets the task that ran on most of its days, not one that met it o
   expect(rhythms.map((rhythm) => withTasks(rhythm, { tasks, completeSince: 0 }).tasks)).toEqual([[nightly[0]]]);
 });
 
-test('what still goes on began with a boot, and a peak that passed did not', () => {
-  const beganWithIt = (until: number) =>
-    first(historyOf('day', (ago) => ({ cpu: between(ago, 5, until) ? 0.9 : 0.1 }))).map(({ observation }) =>
-      beganAt(observation, END - 5 * HOUR),
-    );
-  expect([beganWithIt(-1), beganWithIt(4)]).toEqual([[true], [false]]);
-});
-
 const MINUTES = 1 / 60;
 const stepAt = (grid: 'day' | 'oldWeek', hours: number) => first(historyOf(grid, (ago) => ({ cpu: ago <= hours ? 0.6 : 0.1 })));
 const explained = (found: readonly TargetObservation[], tasks: readonly Task[]) =>
   found.map((one) => withTasks(one, { tasks, completeSince: 0 }));
-
-test('"it began when" needs the same minute', () => {
-  const beganWith = (minutesBefore: number) =>
-    stepAt('day', 5).map(({ observation }) => beganAt(observation, END - (5 + minutesBefore * MINUTES) * HOUR));
-  expect([beganWith(0.5), beganWith(7)]).toEqual([[true], [false]]);
-});
 
 test('a task that had ended is not of that time, and a short one does not account for a long peak', () => {
   const peaks = first(historyOf('day', (ago) => ({ cpu: between(ago, 5, 4) ? 0.9 : 0.1 })));

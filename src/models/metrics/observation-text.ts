@@ -29,7 +29,7 @@ import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { actionName, movesData } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { DAY, MINUTE } from '../../util/time/durations.ts';
+import { DAY } from '../../util/time/durations.ts';
 import { lengthOf } from '../../util/time/period.ts';
 import type { BusyGuest, Compared } from './busy-guests.ts';
 import { type Explained, leadingTask, overlapsForSure } from './explain.ts';
@@ -240,7 +240,7 @@ export function busyGuestsText(risen: readonly BusyGuest[], comparedCount: numbe
  * Adds to an observation the rhythm that it is part of (`recurs`) and, for a gap, the state of its node (`host`):
  * `nothing has been recorded since then; node hv3 recorded nothing then either`.
  */
-function explainedText({ observation, target, recurs, host }: Explained): string {
+export function explainedText({ observation, target, recurs, host }: Explained): string {
   const parts = [observationText(observation)];
   if (recurs !== undefined) parts.push(`it peaks ${rhythmText(recurs)}`);
   if (host?.wasSilent === true) parts.push(`node ${target.node} recorded nothing then either`);
@@ -249,21 +249,6 @@ function explainedText({ observation, target, recurs, host }: Explained): string
     parts.push(`just before, node ${target.node}'s memory was ${wholePercent(host.memory)} used${cache}`);
   }
   return parts.join('; ');
-}
-
-/**
- * Like {@link explainedText}, plus a boot or start at that time:
- * `CPU rose from 9% to 30%; the node last booted within 3 h of that`.
- */
-export function circumstancesText(circumstances: Circumstances): string {
-  return circumstances.beganAtStart
-    ? `${explainedText(circumstances)}; ${startText(circumstances)}`
-    : explainedText(circumstances);
-}
-
-function startText({ target, observation }: Explained): string {
-  const start = target.kind === 'guest' ? 'the guest was last started or migrated' : 'the node last booted';
-  return observation.interval > MINUTE ? `${start} ${withinText(observation)}` : `it began when ${start}`;
 }
 
 /** Such as `at that time: backup (vzdump)`, or `within 3 h of that: qmstart 102` if the history is too coarse to tell. */
@@ -284,17 +269,15 @@ function withinText({ interval }: Observation): string {
 /**
  * Returns the clauses for the headline of get_metrics, without the other series that changed. For example:
  * - `at 2026-11-27T18:00Z, CPU rose from 9% to 30%`
- * - `the node last booted within 3 h of that`
  * - `none of the 4 guests compared rose with it`
  */
 export function leadClauses(circumstances: Circumstances): readonly string[] {
-  const { observation, guests, beganAtStart, recurs } = circumstances;
+  const { observation, guests, recurs } = circumstances;
   const task = leadingTask(circumstances);
   const isChange = 'series' in observation;
   const what = observationText(isChange ? { ...observation, along: [] } : observation);
   const parts = [observation.kind === 'rhythm' ? what : `at ${isoMinute(observation.from)}, ${what}`];
   if (recurs !== undefined) parts.push(`it peaks ${rhythmText(recurs)}`);
-  if (beganAtStart) parts.push(startText(circumstances));
   if (task !== undefined) parts.push(tasksThenText(observation, [task]));
   // If a task is named, it isn't worth saying that no guest rose.
   if (guests !== undefined && (guests.risen.length > 0 || task === undefined))

@@ -18,7 +18,7 @@ import {
 } from '../../answer/spec.ts';
 import { counted, formatDuration, isoMinute } from '../../answer/units.ts';
 import type { MetricsHole } from '../../models/metrics/gaps.ts';
-import { busyGuestsText, circumstancesText, taskThenText } from '../../models/metrics/observation-text.ts';
+import { busyGuestsText, explainedText, taskThenText } from '../../models/metrics/observation-text.ts';
 import type { Circumstances } from '../../models/metrics/read-circumstances.ts';
 import { intervalsOf, type Point, type SeriesSpec, type Unit } from '../../pve/metrics/read-metrics.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
@@ -130,7 +130,7 @@ export function observationRows(observed: readonly Circumstances[]) {
       // `spell` is the published name of a plateau.
       kind: observation.kind === 'plateau' ? 'spell' : observation.kind,
       series: 'series' in observation ? observation.series.name : undefined,
-      what: circumstancesText(circumstances),
+      what: explainedText(circumstances),
       tasks_then: tasks?.length === 0 ? ['none'] : tasks?.map((task) => taskThenText(observation, task)),
       guests_then: guests && busyGuestsText(guests.risen, guests.compared),
     };

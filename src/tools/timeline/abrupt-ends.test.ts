@@ -31,36 +31,11 @@ test("an abrupt end names the tasks of its node's last minutes, and no others", 
   expect(isNamed(task(9_700), end(10_000, 'n1', 'clean'))).toBe(false);
 });
 
-test('a task is common to the ends if it came before most, and seldom otherwise', () => {
-  const ends = [end(10_000), end(30_000)];
-  expect(describeAbruptEndPatterns(ends, [task(29_800), task(9_700)])).toEqual([expect.stringContaining('140')]);
-  expect(describeAbruptEndPatterns(ends, [task(29_800), task(9_700, { id: '141' })])).toEqual([]);
-  expect(describeAbruptEndPatterns([...ends, end(50_000), end(70_000)], [task(29_800), task(9_700)])).toEqual([]);
-  expect(
-    describeAbruptEndPatterns(
-      ends,
-      Array.from({ length: 60 }, (_, at) => task(at * 600)),
-    ),
-  ).toEqual([]);
-});
-
-test("a task's runs on other nodes don't make it a constant one", () => {
-  const backups = ['n1', 'n2', 'n3', 'n4'].flatMap((node) => [29_800, 9_700].map((start) => task(start, { node })));
-  expect(describeAbruptEndPatterns([end(10_000), end(30_000)], backups)).toHaveLength(1);
-});
-
-test('nodes that went down together show no pattern in their tasks', () => {
-  const together = [end(10_000), end(10_020, 'n2')];
-  expect(describeAbruptEndPatterns(together, [task(9_700), task(9_700, { node: 'n2' })])).toEqual(
-    describeAbruptEndPatterns(together, []),
-  );
-});
-
 test('nodes are named together only if they went down together', () => {
-  expect(describeAbruptEndPatterns([end(10_000), end(10_020, 'n2')], [])).toEqual([expect.stringMatching(/n1.*n2/)]);
-  expect(describeAbruptEndPatterns([end(10_000), end(20_000, 'n2')], [])).toEqual([]);
+  expect(describeAbruptEndPatterns([end(10_000), end(10_020, 'n2')])).toEqual([expect.stringMatching(/n1.*n2/)]);
+  expect(describeAbruptEndPatterns([end(10_000), end(20_000, 'n2')])).toEqual([]);
   const unlogged = [end(10_000), end(10_020, 'n2')].map((boot) => ({ ...boot, lastSeen: undefined }));
-  expect(describeAbruptEndPatterns(unlogged, [])).toEqual([expect.not.stringContaining('down')]);
+  expect(describeAbruptEndPatterns(unlogged)).toEqual([expect.not.stringContaining('down')]);
 });
 
 test('the watchdog is named only if it expired on that node, at that time', () => {
@@ -68,7 +43,7 @@ test('the watchdog is named only if it expired on that node, at that time', () =
     const [lines] = digestOfRows([[900, `watchdog-mux[2]: client watchdog ${line}`]]).unusual;
     if (lines === undefined) throw new Error('The line is no news.');
     const logged = { time: lines.first, source: 'journal', level: 'error', node, vmid: undefined, what: '', lines } as const;
-    return describeAbruptEndPatterns([logged, end(lines.first + later)], []).length;
+    return describeAbruptEndPatterns([logged, end(lines.first + later)]).length;
   };
   expect(clauses('expired', 'n1', 5)).toBe(1);
   expect([clauses('expired', 'n2', 5), clauses('expired', 'n1', 600), clauses('is about to expire', 'n1', 5)]).toEqual([0, 0, 0]);

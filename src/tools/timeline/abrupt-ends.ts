@@ -13,8 +13,6 @@ import { MINUTE } from '../../util/time/durations.ts';
 const TASK_LOOKBACK_S = 15 * MINUTE;
 /** Nodes that go down together log their last lines, or boot, within this time. */
 const SAME_OUTAGE_S = 3 * MINUTE;
-/** A task with more runs than this per abrupt end is almost always running, so its timing shows nothing. */
-const MAX_RUNS_PER_END = 3;
 const MAX_NAMED = 3;
 
 /** If a boot followed an abrupt end, appends the tasks of the node's last minutes to the event's text. */
@@ -27,10 +25,10 @@ export function withTasksBefore(boot: TimelineEvent, tasks: readonly Task[]): Ti
   return { ...boot, what: `${boot.what}; before it went down: ${shortList(descriptions, MAX_NAMED)}` };
 }
 
-/** Returns sentences about what the abrupt ends share: their time, an expired watchdog, or a preceding task. */
-export function describeAbruptEndPatterns(events: readonly TimelineEvent[], tasks: readonly Task[]): readonly string[] {
+/** Returns sentences about what the abrupt ends share: their time, or an expired watchdog. */
+export function describeAbruptEndPatterns(events: readonly TimelineEvent[]): readonly string[] {
   const boots = events.filter(followsAbruptEnd);
-  return [...togetherClause(boots), ...watchdogClause(boots, events), ...taskClause(boots, tasks)];
+  return [...togetherClause(boots), ...watchdogClause(boots, events)];
 }
 
 function followsAbruptEnd({ previousEnd }: TimelineEvent): boolean {
@@ -87,25 +85,4 @@ function watchdogClause(boots: readonly TimelineEvent[], events: readonly Timeli
   return fencedBoots.length === 0
     ? []
     : [`HA's watchdog had expired on ${inSentence(nodesOf(fencedBoots), 'and', MAX_NAMED)}${share}`];
-}
-
-/** Names the tasks that preceded the most abrupt ends, provided that they preceded several, and more than half. */
-function taskClause(boots: readonly TimelineEvent[], tasks: readonly Task[]): readonly string[] {
-  // One power cut shows no pattern, however many nodes it takes down.
-  const isSingleOutage = boots.every((boot) => boots.every((other) => wentDownTogether(boot, other)));
-  if (isSingleOutage) return [];
-  const nodes = nodesOf(boots);
-  const nodeTasks = tasks.filter(({ node }) => nodes.includes(node));
-  const countRuns = (name: string): number => nodeTasks.filter((task) => describeTask(task) === name).length;
-  // A task's name occurs here once for each end that it preceded.
-  const names = boots.flatMap((boot) => tasksBefore(boot, tasks).map(describeTask));
-  const recurringTasks = [...groupBy(names, (name) => name)]
-    .map(([name, occurrences]) => ({ name, ends: occurrences.length }))
-    .filter(({ ends }) => ends > 1 && ends > boots.length / 2)
-    .filter(({ name, ends }) => countRuns(name) <= ends * MAX_RUNS_PER_END);
-  const maxEnds = Math.max(0, ...recurringTasks.map(({ ends }) => ends));
-  if (maxEnds === 0) return [];
-  const taskNames = recurringTasks.filter(({ ends }) => ends === maxEnds).map(({ name }) => name);
-  const share = maxEnds === boots.length ? 'Each' : maxEnds;
-  return [`${share} of the ${boots.length} abrupt ends came within minutes after ${inSentence(taskNames, 'and', MAX_NAMED)}`];
 }
