@@ -6,14 +6,11 @@ import { atNextStart } from '../../models/placement/pending-changes.ts';
 import { readStartFacts } from '../../models/placement/read-start-facts.ts';
 import type { StartFacts } from '../../models/placement/start-obstacles.ts';
 import type { Call } from '../../pve/api/call.ts';
-import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
 import { hasProblem, readEvidence } from '../../pve/tasks/read-causes.ts';
 import { openTasks, RECENT_TASK_S, recentTasks, taskToQuote, withoutRefusedRequests } from '../../pve/tasks/read-guest-tasks.ts';
 import { FAILURES, newestTaskFirst, type Task, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
-import { readBeforeTask } from '../tasks/read-before-task.ts';
-import { type FailedTask, isLockError } from '../tasks/read-lock-holder.ts';
 import { type GuestQuestion, tasksOnCurrentNode, wantsGuestSection } from './read-guest-details.ts';
 import { type Logged, NOTHING_LOGGED, readLoggedProblems } from './read-logged-problems.ts';
 
@@ -33,8 +30,6 @@ export interface GuestTaskProblems extends Logged {
   readonly excerpt: { readonly of: Task; readonly text: string | undefined } | undefined;
   /** What its next start depends on. Only for a stopped guest. */
   readonly startFacts: StartFacts | undefined;
-  /** If the newest failed task (`failed`) ran into a lock, `task` is the one that was running then. */
-  readonly lockHolder: { readonly task: Task; readonly failed: FailedTask } | undefined;
 }
 
 /**
@@ -58,7 +53,7 @@ function selectTasks({ guest, details, isBrief }: GuestQuestion, now: number) {
 }
 
 export async function readTaskProblems(call: Call, question: GuestQuestion): Promise<Reading<GuestTaskProblems>> {
-  const { guest, inventory, details, sections, isBrief } = question;
+  const { guest, inventory, details, sections } = question;
   const { config } = details;
   const now = call.now() / 1000;
   const { unresolvedTasks, failedTasks, quotedTask } = selectTasks(question, now);
@@ -77,24 +72,11 @@ export async function readTaskProblems(call: Call, question: GuestQuestion): Pro
     events: sections?.includes('tasks')
       ? readBackupEvents(call, inventory, { vmid: guest.vmid, from: now - RECENT_TASK_S })
       : NOT_ASKED,
-    lockHolder: isBrief ? NOT_ASKED : readLockHolder(call, inventory, unresolvedTasks),
   });
-  const { startFacts, evidence: taskLogs, logged, lockHolder, events: backupEvents } = data;
+  const { startFacts, evidence: taskLogs, logged, events: backupEvents } = data;
   const allTasks = details.tasks && [...details.tasks, ...tasksOfEvents(backupEvents)].sort(newestTaskFirst);
   const taskCauses = new Map([...taskLogs.causes, ...reasonsOfEvents(backupEvents)]);
   const excerpt = quotedTask && call.logExcerpts ? { of: quotedTask, text: taskLogs.excerpt } : undefined;
-  const taskProblems = { ...logged, allTasks, unresolvedTasks, failedTasks, taskCauses, excerpt, startFacts, lockHolder };
+  const taskProblems = { ...logged, allTasks, unresolvedTasks, failedTasks, taskCauses, excerpt, startFacts };
   return withGaps(taskProblems, gaps);
-}
-
-async function readLockHolder(
-  call: Call,
-  inventory: Inventory,
-  unresolvedTasks: readonly Task[],
-): Promise<Reading<GuestTaskProblems['lockHolder']>> {
-  const newestFailure = unresolvedTasks.find(({ state }) => state === 'failed');
-  if (newestFailure?.start === undefined || !isLockError(newestFailure.status)) return NOT_ASKED;
-  const failed = { ...newestFailure, start: newestFailure.start };
-  const { data, ...gaps } = await readBeforeTask(call, inventory, failed);
-  return withGaps(data.lockHolder && { task: data.lockHolder, failed }, gaps);
 }
