@@ -1,20 +1,9 @@
-import { isUtf8 } from 'node:buffer';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 
-export type TextEncoding = 'utf-8' | 'utf-16le' | 'utf-16be' | 'windows-1252';
+/** Stands in decoded text for bytes that aren't UTF-8, such as an accent in a file that Notepad saved as "ANSI". */
+export const UNDECODABLE = '\uFFFD';
 
-/**
- * Detects a text file's encoding. Windows PowerShell 5 writes UTF-16, and Notepad's "ANSI" is Windows-1252. UTF-16 is
- * recognised by its byte order mark (FF FE or FE FF), or else by the zero byte of the ASCII character that our files start
- * with.
- */
-export function detectEncoding(bytes: Uint8Array): TextEncoding {
-  const [first, second] = bytes;
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be';
-  return isUtf8(bytes) ? 'utf-8' : 'windows-1252';
-}
-
-/** Decodes a text file, without its byte order mark. */
+/** Decodes a text file as UTF-8, unless a byte order mark says UTF-16, which Windows PowerShell 5 writes. Drops that mark. */
 export function decodeText(bytes: Uint8Array): string {
-  return new TextDecoder(detectEncoding(bytes)).decode(bytes);
+  return legacyHookDecode(bytes);
 }

@@ -1,7 +1,7 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join, resolve, sep } from 'node:path';
-import { decodeText } from './decode-text.ts';
+import { decodeText, UNDECODABLE } from './decode-text.ts';
 import { type Parsed, sentenceProblem } from './parsed.ts';
 import type { RawSetting } from './variables.ts';
 
@@ -106,15 +106,20 @@ export interface NamedFile extends FileText {
   readonly shown: string;
 }
 
+/** Returns the full path that a setting names, or why no file can have that name. */
+export function parsePath({ text, base }: RawSetting, accepts: string): Parsed<string> {
+  const fault = (what: string): Parsed<never> => ({ fault: sentenceProblem(`the file name contains ${what}`, accepts) });
+  if (text.includes('\0')) return fault('a NUL character');
+  // In JSON, "C:\new\test.pem" is valid, and holds a line break and a tab.
+  if (/[\b\f\n\r\t]/.test(text)) return fault('a control character (in JSON, write each backslash twice)');
+  if (text.includes(UNDECODABLE)) return fault('an unreadable character (save the file that names it as UTF-8)');
+  return { value: resolvePath(text, base) };
+}
+
 /** Reads the file that a setting points to. Errors include the file name and the reason, never the contents. */
 export function readNamedFile(readFile: ReadFile, given: RawSetting, accepts: string): Parsed<NamedFile> {
-  if (given.text.includes('\0')) return { fault: sentenceProblem('the file name contains a NUL character', accepts) };
-  // In JSON, "C:\new\test.pem" is valid, and holds a line break and a tab.
-  if (/[\b\f\n\r\t]/.test(given.text))
-    return {
-      fault: sentenceProblem('the file name contains a control character (in JSON, write each backslash twice)', accepts),
-    };
-  const path = resolvePath(given.text, given.base);
+  const { value: path, fault } = parsePath(given, accepts);
+  if (fault !== undefined) return { fault };
   // A value that doesn't look like a path may be a misplaced secret. Check the raw value, not the resolved path.
   const shown = isSafeToShow(given.text) ? `"${abbreviateHome(path)}"` : 'the file';
   try {

@@ -86,10 +86,22 @@ test('thousands of entries are removed in one pass, with their lines', async () 
   expect(readFileSync(path, 'utf8')).toBe(before);
 });
 
-test('a comment that was saved in another encoding stays readable', async () => {
-  writeFileSync(path, Buffer.from('// büro\n{ "accepted": [] }', 'latin1'));
+test('a file saved as "ANSI" is read, but not rewritten without its accents', async () => {
+  const bytes = Buffer.from(`// büro\n{ "accepted": [${line('a')}] }`, 'latin1');
+  writeFileSync(path, bytes);
+  expect(await names()).toEqual(['a']);
+  await expect(add('b')).rejects.toMatchObject({ name: 'UnusableFile', why: expect.stringContaining('UTF-8') });
+  expect(readFileSync(path)).toEqual(bytes);
+});
+
+test.each([
+  ['UTF-16', '// büro €', 'utf16le'],
+  ['UTF-8 that an editor has damaged already', '// b\uFFFDro', 'utf8'],
+])('a file in %s is edited, and keeps its comment', async (_, comment, encoding) => {
+  writeFileSync(path, Buffer.from(`\uFEFF${comment}\n{ "accepted": [] }`, encoding));
   await add('a');
-  expect(readFileSync(path, 'utf8')).toContain('// büro\n');
+  expect(await names()).toEqual(['a']);
+  expect(readFileSync(path, 'utf8')).toContain(`${comment}\n`);
 });
 
 test('commands that run at once lose no entry', async () => {

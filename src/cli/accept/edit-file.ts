@@ -13,6 +13,7 @@ import { entryText } from '../../findings/accept-text.ts';
 import { systemClock } from '../../util/time/clock.ts';
 import { readIfExists } from '../clients/backup-and-write.ts';
 import { appendJsonc, removeJsonc } from '../clients/jsonc-edit.ts';
+import { decodeForEditing } from '../editable-text.ts';
 import { replaceFile, UnusableFile } from '../replace-file.ts';
 
 const LIST_JSON_PATH = ['accepted'];
@@ -27,13 +28,13 @@ export interface Edit {
 
 /** @throws UnusableFile */
 export async function readEntries(path: string): Promise<readonly Acceptance[]> {
-  return [...parseEntries(await readText(path), path).values()];
+  return [...parseEntries(await readText(path, decodeText), path).values()];
 }
 
 /** Writes the whole change or nothing. Entries that can't be read stay as they are. @throws UnusableFile */
 export async function editEntries(path: string, { add, removes }: Edit): Promise<void> {
   await whileLocked(path, async () => {
-    const oldText = await readText(path);
+    const oldText = await readText(path, (bytes) => decodeForEditing(path, bytes));
     const removedIndexes = [...parseEntries(oldText, path)].flatMap(([index, entry]) => (removes(entry) ? [index] : []));
     const text = appendJsonc(removeJsonc(oldText, LIST_JSON_PATH, new Set(removedIndexes)), LIST_JSON_PATH, ...add);
     if (Buffer.byteLength(text) > MAX_FILE_BYTES) throw new UnusableFile(path, 'would get too large; it was left as it is');
@@ -47,9 +48,9 @@ export async function editEntries(path: string, { add, removes }: Edit): Promise
 }
 
 /** Returns the file's text, with an empty list if it has none or doesn't exist. */
-async function readText(path: string): Promise<string> {
+async function readText(path: string, decode: (bytes: Uint8Array) => string): Promise<string> {
   const bytes = await readIfExists(path);
-  const text = withPlainIndents(bytes === undefined ? '' : decodeText(bytes));
+  const text = withPlainIndents(bytes === undefined ? '' : decode(bytes));
   if (text.trim() === '') return NEW_FILE;
   return hasNoList(text) ? `${text.trimEnd()}\n${EMPTY_LIST}` : text;
 }

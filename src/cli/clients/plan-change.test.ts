@@ -10,12 +10,12 @@ const newPath = () => join(mkdtempSync(join(tmpdir(), 'plan-')), 'file');
 const plan = (id: string, file: string) => planChange(findClient(id) ?? expect.unreachable(), snippet, file);
 
 it.each([
-  ['cursor', Buffer.from('{"a": "José"}', 'latin1'), 'WINDOWS-1252'],
-  ['codex', Buffer.from('\uFEFFmodel = "x"', 'utf16le'), 'UTF-16'],
-])("%s: a file that isn't UTF-8 is refused, with its encoding", async (id, bytes, encoding) => {
+  ['cursor', Buffer.from('{"a": "José"}', 'latin1')],
+  ['codex', Buffer.from('\uFEFFmodel = "x"', 'utf16le')],
+])("%s: a file that isn't UTF-8 is refused", async (id, bytes) => {
   const file = newPath();
   writeFileSync(file, bytes);
-  expect(await plan(id, file)).toEqual({ kind: 'refused', why: expect.stringContaining(encoding) });
+  expect(await plan(id, file)).toEqual({ kind: 'refused', why: expect.stringContaining('save it as UTF-8') });
 });
 
 it.skipIf(process.platform === 'win32')('a link without a target is not replaced', async () => {

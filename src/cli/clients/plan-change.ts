@@ -1,4 +1,4 @@
-import { detectEncoding } from '../../config/decode-text.ts';
+import { isUtf8 } from 'node:buffer';
 import { cleanText } from '../../redact/plain-text.ts';
 import { UnusableFile } from '../replace-file.ts';
 import { backupAndWrite, readIfExists } from './backup-and-write.ts';
@@ -55,7 +55,6 @@ async function readAndMerge(client: ClientDefinition, snippet: ClientSnippet, fi
     if (thrown instanceof UnusableFile) return { ok: false, why: `it ${thrown.why}` };
     throw thrown;
   }
-  const encoding = bytes === undefined ? 'utf-8' : detectEncoding(bytes);
-  if (encoding !== 'utf-8') return { ok: false, why: `it is saved as ${encoding.toUpperCase()}; save it as UTF-8` };
+  if (bytes !== undefined && !isUtf8(bytes)) return { ok: false, why: 'it is in another encoding; save it as UTF-8' };
   return mergeClientFile(client, snippet, bytes?.toString());
 }

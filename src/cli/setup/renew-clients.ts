@@ -1,6 +1,6 @@
 /** An MCP client starts this server by the full paths of Node.js and of the program, and an upgrade can change either. */
 
-import { detectEncoding } from '../../config/decode-text.ts';
+import { isUtf8 } from 'node:buffer';
 import { cleanText } from '../../redact/plain-text.ts';
 import { backupAndWrite, readIfExists } from '../clients/backup-and-write.ts';
 import { type ClientFile, describeFileProblem, readClientFiles } from '../clients/client-files.ts';
@@ -65,7 +65,7 @@ async function offerChanges(
   if (!(await ui.confirm('Update them? Everything else in the file stays.'))) return 'unfixed';
   // The file is read again, because a running client may have saved its own state there while the user was deciding.
   const bytes = (await readIfExists(file)) ?? Buffer.alloc(0);
-  if (detectEncoding(bytes) !== 'utf-8') throw new UnusableFile(file, 'was not changed; save it as UTF-8');
+  if (!isUtf8(bytes)) throw new UnusableFile(file, 'was not changed; save it as UTF-8');
   const newText = changes.reduce((text, change) => replacePath(client, text, change), bytes.toString());
   ui.success(`Written. Backup: ${await backupAndWrite(file, newText)}`);
   return 'renewed';

@@ -4,12 +4,12 @@
  */
 
 import { parseBaseUrls } from '../../config/base-urls.ts';
-import { decodeText } from '../../config/decode-text.ts';
 import { parseEnvironmentFile } from '../../config/environment-file.ts';
 import type { ProductSettings } from '../../config/products.ts';
 import { resolvePath } from '../../config/read-file.ts';
 import { BACKUP_SERVER_VARIABLES, CONNECTION_VARIABLES, type Environment, isSet } from '../../config/variables.ts';
 import { readIfExists } from '../clients/backup-and-write.ts';
+import { decodeForEditing } from '../editable-text.ts';
 import { UnusableFile } from '../replace-file.ts';
 
 export interface SettingsFile {
@@ -23,7 +23,7 @@ export interface SettingsFile {
 export async function readSettingsFile(typedPath: string): Promise<SettingsFile> {
   const path = resolvePath(typedPath, process.cwd());
   const bytes = await readIfExists(path);
-  const text = bytes === undefined ? undefined : decodeText(bytes);
+  const text = bytes === undefined ? undefined : decodeForEditing(path, bytes);
   const parsed = parseEnvironmentFile(text ?? '');
   if (parsed.fault !== undefined)
     throw new UnusableFile(path, `exists and is not a settings file (${parsed.fault.what}); it was left as it is`);

@@ -274,7 +274,7 @@ test('what a client saves during the question is kept', async () => {
 });
 
 test('a file in UTF-16 is left alone, and a command that has gone is reported', async () => {
-  const bytes = Buffer.from(clientFiles(OLD)['.cursor/mcp.json'], 'utf16le');
+  const bytes = Buffer.from(`\uFEFF${clientFiles(OLD)['.cursor/mcp.json']}`, 'utf16le');
   save('.cursor/mcp.json', bytes);
   save('.claude.json', '{"mcpServers":{"a":{"command":"/gone/bin/mcp-proxmox"}}}');
   const { steps, printed } = await visit('PROXMOX_CONFIG=clusters.json\n');

@@ -20,10 +20,9 @@ const SAVED: Record<string, (text: string) => Buffer> = {
   'UTF-8': (text) => Buffer.from(text),
   'UTF-8 with a byte order mark': (text) => Buffer.from(`\uFEFF${crlf(text)}`),
   'UTF-16': (text) => Buffer.from(`\uFEFF${crlf(text)}`, 'utf16le'),
-  'UTF-16 without a byte order mark': (text) => Buffer.from(text, 'utf16le'),
   'big-endian UTF-16': (text) => Buffer.from(`\uFEFF${text}`, 'utf16le').swap16(),
-  'Windows-1252': (text) => Buffer.from(crlf(text), 'latin1'),
 };
+const ansi = (text: string) => Buffer.from(crlf(text), 'latin1');
 
 function folderWith(files: Record<string, string | Buffer>) {
   const cwd = mkdtempSync(join(tmpdir(), 'saved-'));
@@ -45,7 +44,19 @@ test.each(Object.entries(SAVED))('files saved as %s give the same settings', asy
   expect(both[1]?.health.ignore).toEqual([{ id: 'PVE-Q01', reason: 'geprüft' }]);
 });
 
+test('files saved as "ANSI" open, with accents in comments and reasons', async () => {
+  const place = folderWith({ env: ansi(`# Büro\nOTHER=Café\n${ENV}`), 'config.json': ansi(CONFIG), secret: SECRET });
+  for (const flags of [{ envFile: 'env' }, { config: 'config.json' }]) {
+    const { clusters, health } = await loadSettings({ ...place, flags });
+    expect([...clusters.values()].map(({ tokenSecret }) => tokenSecret.reveal())).toEqual([SECRET]);
+    expect(health.ignore.map(({ id }) => id)).toEqual(flags.config ? ['PVE-Q01'] : []);
+  }
+});
+
 test.each([
+  [{ env: ansi(ENV.replace('=secret', '=José')), José: SECRET }, 'PROXMOX_TOKEN_SECRET_FILE', /UTF-8/],
+  // A file of accepted findings needn't exist, so a garbled name would silently bring all their alarms back.
+  [{ env: ansi(`${ENV}PROXMOX_ACCEPTED_FILE=José.json`), secret: SECRET }, 'PROXMOX_ACCEPTED_FILE', /UTF-8/],
   [{ env: `${ENV}oops\n`, secret: SECRET }, '--settings', /line 4/],
   [{ env: ENV, secret: `"${SECRET}"` }, 'PROXMOX_TOKEN_SECRET_FILE', /quotation marks/],
   [{ env: ENV, secret: '\r\n' }, 'PROXMOX_TOKEN_SECRET_FILE', /empty/],
