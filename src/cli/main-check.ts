@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// `mcp-proxmox-check` is `mcp-proxmox check` under its old name.
+// `mcp-proxmox-check` is the manual's other name for `mcp-proxmox check`.
 import { run } from './run.ts';
 
 await run(['check', ...process.argv.slice(2)]);

@@ -15,8 +15,6 @@ const EXTENSION = 'io.modelcontextprotocol/ui';
 const MIME = 'text/html;profile=mcp-app';
 /** Each tool has its own URI, because a host needn't tell a card which tool it is for. */
 const URI_PREFIX = 'ui://mcp-proxmox/';
-/** The one URI of earlier releases, which saved chats still refer to. */
-const SHARED_URI = `${URI_PREFIX}view`;
 
 /**
  * Whether a client shows cards. That is `unknown` over HTTP for protocol versions before 2026-07-28: their clients declare
@@ -75,7 +73,7 @@ function chooseCard(tool: string, viewData: Answer): CardName {
 /** Returns a card's page, or undefined if the URI isn't that of a card. */
 export async function readCard(uri: string): Promise<ReadResourceResult | undefined> {
   const tool = [...CARDS.keys()].find((name) => uri === URI_PREFIX + name);
-  if (tool === undefined && uri !== SHARED_URI) return undefined;
+  if (tool === undefined) return undefined;
   const { cardPage } = await import('../view/page.ts');
   const ui = { prefersBorder: true, permissions: { clipboardWrite: {} } };
   return { contents: [{ uri, mimeType: MIME, text: cardPage(tool), _meta: { ui } }] };

@@ -47,13 +47,12 @@ function reportSize(): void {
 }
 
 /**
- * @param pageTool the tool that the card's page was served for
+ * @param openingTool the tool that the card's page was served for
  * @param onResult receives the outcome of the call that opened the card
  */
-export function connectHost(pageTool: string | undefined, onResult: (result: Result) => void): Host {
+export function connectHost(openingTool: string, onResult: (result: Result) => void): Host {
   const pendingRequests = new Map<unknown, (response: Row) => void>();
   let lastId = 0;
-  let openingTool = pageTool;
   let openingArgs: Row | undefined;
   let canCall = false;
   /** True once the host has proved to drop a request's `_meta`. */
@@ -98,9 +97,7 @@ export function connectHost(pageTool: string | undefined, onResult: (result: Res
     appCapabilities: { availableDisplayModes: ['inline', 'fullscreen'] },
   }).then(({ result }) => {
     const { hostContext, hostCapabilities } = record(result);
-    const context = record(hostContext);
-    applyTheme(context);
-    openingTool ??= text(record(record(context['toolInfo'])['tool']), 'name');
+    applyTheme(record(hostContext));
     canCall = record(hostCapabilities)['serverTools'] !== undefined;
     send({ method: 'ui/notifications/initialized', params: {} });
     new ResizeObserver(reportSize).observe(document.body);
@@ -108,8 +105,7 @@ export function connectHost(pageTool: string | undefined, onResult: (result: Res
 
   return {
     canCall: () => canCall,
-    opening: () =>
-      openingTool === undefined || openingArgs === undefined ? undefined : { tool: openingTool, args: openingArgs },
+    opening: () => (openingArgs === undefined ? undefined : { tool: openingTool, args: openingArgs }),
     async call(question) {
       const isFlagInArguments = dropsMeta;
       const firstResult = await sendToolCall(question, isFlagInArguments);

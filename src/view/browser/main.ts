@@ -5,5 +5,6 @@ import { runPage } from './run-page.ts';
 import { listen, main } from './screen.ts';
 
 listen();
-if (main.classList.contains('card')) runCard(systemClock, main.dataset['tool']);
+const cardsTool = main.dataset['tool'];
+if (cardsTool !== undefined) runCard(systemClock, cardsTool);
 else runPage(systemClock, document.body.dataset['cluster'] ?? '');

@@ -14,7 +14,7 @@ const ANSWER_ROUTE = 'answer';
 const DATA_DROPPED: Failure = { error: "The chat didn't pass on the data.", kind: NOT_DELIVERED };
 
 /** Shows the result of a tool call in a chat. Other views are read only when the user follows a link. */
-export function runCard(clock: Clock, tool: string | undefined): void {
+export function runCard(clock: Clock, tool: string): void {
   // The result of the call that opened the card. It has data to draw (`answer`), only text (`lines`), or an `error`, or was
   // cancelled.
   let openingResult: Result | undefined;

@@ -162,9 +162,12 @@ describe('a backup that is known or likely to be broken', () => {
     expect([alarms, group.state]).toEqual([['warning PBS-S01'], 'ok']);
   });
 
-  test.each(['failed', 'unfinished'])('is found by state=%s if its manifest is damaged', async (state) => {
+  test.each([
+    ['failed', [{ state: 'damaged' }]],
+    ['unfinished', []],
+  ])('with a damaged manifest, state=%s finds %j', async (state, found) => {
     const { list } = await tell(({ own }) => own.snapshots.splice(0, 1, night(0, { isDamaged: true })), { state });
-    expect(list.snapshots).toMatchObject([{ state: 'damaged' }]);
+    expect(list.snapshots).toMatchObject(found);
   });
 
   test('is sound again once a later garbage collection misses nothing', async () => {

@@ -35,10 +35,10 @@ describe('a client whose capabilities are known', () => {
     expect(text).toEqual({ content: both.content });
   });
 
-  test('gets a page for each tool that asks for the clipboard, also at the URI of earlier releases', async () => {
+  test('gets a page for each tool that asks for the clipboard', async () => {
     const uris = await cardUris(chat);
     expect(new Set(uris).size).toBe(CARDS.size);
-    for (const uri of [...uris, 'ui://mcp-proxmox/view'])
+    for (const uri of uris)
       expect((await chat.readResource({ uri })).contents).toMatchObject([
         { uri, _meta: { ui: { permissions: { clipboardWrite: {} } } } },
       ]);
