@@ -99,6 +99,15 @@ const VALUES = [
     default: EMPTY,
   },
   {
+    key: 'notes',
+    variable: 'PROXMOX_NOTES',
+    type: 'boolean',
+    title: 'Show notes',
+    description: 'Lets answers show the notes of guests, nodes and the datacenter, which often hold passwords',
+    required: false,
+    default: false,
+  },
+  {
     key: 'pbs_url',
     variable: 'PBS_URL',
     type: 'string',

@@ -176,6 +176,10 @@ export const fileSchema = z.strictObject({
     .describe(
       "Set to false to quote no logs. Health checks and the report then don't read the journal, and miss faults such as a degraded RAID array.",
     ),
+  notes: z
+    .boolean()
+    .optional()
+    .describe('Set to true to let answers show the notes of guests, nodes and the datacenter. Notes often hold passwords.'),
   health: healthSchema.optional(),
 });
 

@@ -31,6 +31,7 @@ export function behaviourFromEnvironment(sources: Sources, flags: ConfigFlags, p
     output: outputFromFlags(flags, problems) ?? parseOptional(sources, 'PROXMOX_OUTPUT', parseOutput, problems),
     maxAnswerChars: parseOptional(sources, 'PROXMOX_MAX_ANSWER_CHARS', parseMaxAnswerChars, problems),
     logExcerpts: parseOptional(sources, 'PROXMOX_LOG_EXCERPTS', parseBoolean, problems),
+    notes: parseOptional(sources, 'PROXMOX_NOTES', parseBoolean, problems),
     timeoutMs: parseOptional(sources, 'PROXMOX_TIMEOUT', parseTimeout, problems),
     healthSkip: parseOptional(sources, 'PROXMOX_HEALTH_SKIP', parseHealthSkip, problems),
   };

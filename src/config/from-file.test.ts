@@ -283,6 +283,7 @@ test('the JSON schema covers every setting and allows no others', () => {
     'output',
     'maxAnswerChars',
     'logExcerpts',
+    'notes',
     'health',
   ]);
   expect(schema).toMatchObject({

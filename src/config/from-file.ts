@@ -95,6 +95,7 @@ export function readConfigFile(
     output: fileData?.output,
     maxAnswerChars: fileData?.maxAnswerChars,
     logExcerpts: fileData?.logExcerpts,
+    notes: fileData?.notes,
     health: fileData?.health && {
       ignore: fileData.health.ignore ?? [],
       thresholds: fileData.health.thresholds ?? {},

@@ -88,6 +88,7 @@ describe('valid settings', () => {
     ['PROXMOX_MAX_ANSWER_CHARS', '1000', { maxAnswerChars: 1_000 }],
     ['PROXMOX_MAX_ANSWER_CHARS', '40000', { maxAnswerChars: 40_000 }],
     ['PROXMOX_LOG_EXCERPTS', 'off', { logExcerpts: false }],
+    ['PROXMOX_NOTES', 'true', { notes: true }],
     ['PROXMOX_HEALTH_SKIP', 'Agents, smart', { health: { skip: ['smart', 'agents'] } }],
   ])('%s=%s', async (name, value, expected) => {
     expect(await load({ env: { ...VALID_ENV, [name]: value } })).toMatchObject(Object(expected));

@@ -29,6 +29,7 @@ const ACCEPTS: Readonly<Record<string, string>> = {
   output: '"text" or "structured"',
   maxAnswerChars: `a whole number from ${MAX_ANSWER_CHARS.min} to ${MAX_ANSWER_CHARS.max}, without quotes`,
   logExcerpts: 'true or false, without quotes',
+  notes: 'true or false, without quotes',
   health: 'an object with "ignore", "thresholds" and "skip"',
   skip: `a list of ${HEALTH_SKIP_NAMES.join(', ')}`,
   ignore: 'a list of objects with "id", "reason" and optionally "on"',

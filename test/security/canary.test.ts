@@ -71,7 +71,7 @@ describe('T13 errors', () => {
 describe('T13 without faults', () => {
   let full: Harness;
   beforeAll(async () => {
-    full = await openHarness({ role: 'full' });
+    full = await openHarness({ role: 'full', settings: { notes: true } });
   });
   afterAll(() => full.close());
 

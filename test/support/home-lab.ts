@@ -33,6 +33,8 @@ export class HomeLab {
   dateAhead = 0;
   privileges = AUDITED.map((kind) => `${kind}.Audit`);
   health = { ignore: [], thresholds: {} };
+  /** Whether the owner lets answers show notes. */
+  notes = false;
   memory = { total: 256 * GIB, used: 40 * GIB, arc: 0 };
   rootUsed = 9 * GIB;
   storages = [
@@ -97,7 +99,10 @@ export class HomeLab {
       if (ms > 0) await new Promise<void>((end) => clock.after(ms, end));
       const failure = this.fails(job) ?? usualFailure(this, job);
       const data = failure ? null : applyQuery(dataFor(this, job, Math.floor(clock.now() / 1000)), job.query);
-      const body = JSON.stringify({ data, changes: job.path.endsWith('/network') ? this.networkChanges : undefined });
+      const body = JSON.stringify({
+        ...pageOf(data, job),
+        changes: job.path.endsWith('/network') ? this.networkChanges : undefined,
+      });
       return {
         status: 200,
         reason: 'OK',
@@ -126,7 +131,10 @@ export class HomeLab {
       tls: { verify: true, fingerprints: [] },
       timeoutMs: 10_000,
     });
-    const runtime = createRuntime({ ...settings, health: this.health }, clock, () => ({ get, close: async () => undefined }));
+    const runtime = createRuntime({ ...settings, health: this.health, notes: this.notes }, clock, () => ({
+      get,
+      close: async () => undefined,
+    }));
     return { clock, runtime, traffic, get };
   }
 
@@ -165,6 +173,12 @@ export class HomeLab {
 function usualFailure(lab: HomeLab, job: Job) {
   if (job.path.includes('/ceph/') && lab.responses[job.template] === undefined) return NO_CEPH;
   return job.path.includes('/agent/') && lab.guestOf(job).agent === 'silent' ? NO_AGENT : undefined;
+}
+
+/** A task's log comes in pages. */
+function pageOf(data, { template, query: { start = 0, limit = 50 } }: Job) {
+  if (!template.endsWith('/tasks/{upid}/log') || !Array.isArray(data)) return { data };
+  return { data: data.slice(Number(start), Number(start) + Number(limit)), total: data.length };
 }
 
 function applyQuery(data, query) {

@@ -51,9 +51,9 @@ export const redaction = redactionRules([
   ['/cluster/tasks', TASKS],
 
   // Logs
-  ['/cluster/log', LOG],
-  ['/nodes/{}/journal', { ...LOG, text: 'log', journal: true }],
-  ['/nodes/{}/tasks/{}/log', LOG],
+  ['/cluster/log', { ...LOG, repeatsNotes: true }],
+  ['/nodes/{}/journal', { ...LOG, text: 'log', journal: true, repeatsNotes: true }],
+  ['/nodes/{}/tasks/{}/log', { ...LOG, repeatsNotes: true }],
   ['/nodes/{}/ceph/log', LOG],
   ['/nodes/{}/firewall/log', LOG],
   ['/nodes/{}/{}/{}/firewall/log', LOG],

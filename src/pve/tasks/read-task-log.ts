@@ -9,6 +9,11 @@ import type { Call } from '../api/call.ts';
 const PAGE_LINES = 5_000;
 /** Maximum number of lines to search, counting back from the end of the log. */
 const MAX_SEARCHED_LINES = 20_000;
+/**
+ * The tasks that can log a VM's notes: a change of settings, and a migration from another cluster. Their logs are read from the
+ * start, because only the first line of the notes shows what the others are.
+ */
+const LOGS_NOTES = /:(?:qmconfig|qmtunnel):/;
 
 export type { LogLine };
 
@@ -27,8 +32,8 @@ export interface TaskLog {
  * Source: GET /nodes/{node}/tasks/{upid}/log (one request, two for a long log).
  */
 export async function readTaskLogTail(call: Call, node: string, upid: string, count: number): Promise<TaskLog> {
-  const firstPage = await readPage(call, node, upid, 0, count);
-  if (firstPage.total <= firstPage.lines.length) return firstPage;
+  const firstPage = await readPage(call, node, upid, 0, LOGS_NOTES.test(upid) ? Math.max(count, PAGE_LINES) : count);
+  if (firstPage.total <= firstPage.lines.length) return { ...firstPage, lines: firstPage.lines.slice(-count) };
   return readPage(call, node, upid, Math.max(0, firstPage.total - count), count);
 }
 

@@ -76,6 +76,12 @@ function sealMessage(message: string, { program, pid }: RawLine, redact: (text: 
   });
 }
 
+/** Whether a line of a journal in text has no head, because it belongs to a message of several lines. */
+export function continuesEntry(line: string): boolean {
+  const row = parseTextLine(line);
+  return !('mark' in row) && row.program === undefined;
+}
+
 function parseTextLine(line: string): RawLine | JournalMark {
   const head = TEXT_HEAD.exec(line);
   if (head === null) {

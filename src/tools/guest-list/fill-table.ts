@@ -22,6 +22,7 @@ import type { Call } from '../../pve/api/call.ts';
 import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import type { PageRequest } from '../../toolkit/define-tool.ts';
 import type { Fields } from '../common/fields.ts';
+import { withheldNotice } from '../common/withheld-notes.ts';
 import { type InventoryRow, isInInventory, namingFields, TIME_COLUMNS } from './guest-table.ts';
 import { NO_VALUES, type Values } from './guest-value.ts';
 import { type ColumnsPage, readColumnsPage, toCells } from './read-columns.ts';
@@ -95,7 +96,7 @@ export async function fillTable<E extends TableEntry>(
     sectionsForText: timeColumns.length === 0 ? undefined : { guests: { ...section, rows: rows.map(withAges) } },
     gaps: read.gaps,
     gapsToHighlight: read.gapsToHighlight,
-    notes: listNotes(fields.names, read),
+    notes: [...listNotes(fields.names, read), ...withheldNotice(call, [...fields.names, ...comparedColumns].includes('notes'))],
   };
 }
 

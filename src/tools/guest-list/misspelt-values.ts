@@ -55,8 +55,9 @@ function findUnmatchedTexts(condition: Condition, examined: readonly Examined[],
   return mayBeMisspelt.filter(({ matches }) => !guestValues.some((value) => matches(value))).map(({ text }) => text);
 }
 
-/** Lists each value once. Those that resemble a wanted text come first. */
+/** Lists each value once. Those that resemble a wanted text come first. Withheld notes give no list. */
 function listExistingValues(guestValues: readonly GuestValue[], wantedTexts: readonly string[]): readonly string[] {
+  if (guestValues.some(({ withheld }) => withheld !== undefined)) return [];
   const items = unique(guestValues.flatMap((value) => value.items));
   const texts = items.map((item) => oneLine(String(item ?? NONE), VALUE_CHARS));
   const similarTexts = wantedTexts.slice(0, MAX_VALUES).flatMap((wanted) => nearest(wanted, texts));

@@ -47,6 +47,7 @@ export function factsReader(call: Call, inventory: Inventory, needs: readonly Ne
       guest,
       inventory,
       config: config.data,
+      showsNotes: call.session.showsNotes,
       selfReport: selfReport.data,
       snapshots: snapshotTree.data?.snapshots,
       vnets,

@@ -12,7 +12,7 @@ import { type GuestConfig, summarizeConfig } from '../../pve/guests/read-guest-c
 import { REDACTED } from '../../redact/marker.ts';
 import { isKey, type SettingLine } from '../common/match-settings.ts';
 import { shortNotes } from '../guests/short-notes.ts';
-import { byDefault, type GuestValue, known, NOT_APPLICABLE, NOT_SET, UNSET } from './guest-value.ts';
+import { byDefault, type GuestFacts, type GuestValue, known, NOT_APPLICABLE, NOT_SET, UNSET } from './guest-value.ts';
 
 /**
  * Returns a setting's value or default. A name for a family of keys, such as `hostpci` or `lxc.mount`, lists them all:
@@ -61,8 +61,9 @@ export function vcpusOf(config: GuestConfig): GuestValue {
  * The cell has a shortened text, and a condition also searches the full notes. It doesn't if the cell hides a secret: some
  * secrets are recognised only once the HTML around them is gone, so the full notes may still have them.
  */
-export function notesOf({ notes }: GuestConfig): GuestValue {
+export function notesOf({ notes }: GuestConfig, { showsNotes }: GuestFacts): GuestValue {
   if (notes === undefined) return UNSET;
   const shown = shortNotes(notes);
-  return { ...known(shown), lines: shown.includes(REDACTED) ? [] : [notes] };
+  const value = { ...known(shown), lines: shown.includes(REDACTED) ? [] : [notes] };
+  return showsNotes === true ? value : { ...known('not shown'), withheld: value };
 }

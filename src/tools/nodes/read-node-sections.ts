@@ -19,7 +19,7 @@ import {
   readSubscription,
 } from '../../pve/nodes/read-node-status.ts';
 import { readNodeVersions } from '../../pve/nodes/read-node-versions.ts';
-import { scrubFreeText } from '../../redact/text/scrub-text.ts';
+import { notesSection, withheldNotice } from '../common/withheld-notes.ts';
 import {
   clockRecord,
   packageRows,
@@ -79,6 +79,7 @@ export async function readNodeSections(call: Call, node: string, wanted: readonl
   const lacksPressure = wants('pressure') && pressure === undefined && (await pressureRead).problems.length === 0;
   // With the status, the health checks judge the services and the clock, so those need no summary.
   const lacksHealthChecks = !wants('status');
+  const notes = config && wants('notes') ? (config.notes ?? '') : undefined;
   return {
     status,
     services,
@@ -93,7 +94,7 @@ export async function readNodeSections(call: Call, node: string, wanted: readonl
       dns,
       pressure: pressure && pressureRecord(pressure),
       config: config && wants('config') ? Object.fromEntries(config.values.entries()) : undefined,
-      notes: config && wants('notes') ? scrubFreeText(config.notes ?? '').text : undefined,
+      notes: notesSection(call, notes),
       hosts,
       netstat,
       backup_defaults: backup && Object.fromEntries(backup),
@@ -106,6 +107,7 @@ export async function readNodeSections(call: Call, node: string, wanted: readonl
       lacksHealthChecks && fault === undefined && describeCorrectClock(clock?.ahead),
       lacksPressure && 'it has no pressure samples, which only release 9.0 and later record',
     ].filter((clause) => typeof clause === 'string'),
+    withheld: withheldNotice(call, Boolean(notes)),
     gaps,
   };
 }

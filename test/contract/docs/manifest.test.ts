@@ -32,8 +32,12 @@ function loadForm(entered: Readonly<Record<string, string>>) {
 const REQUIRED_FIELDS = { url: 'https://pve1.example.com', token_id: 'mcp@pve!assistant', token_secret: crypto.randomUUID() };
 
 it("the bundle's optional fields can stay empty", async () => {
-  const { clusters, backupServers, warnings } = await loadForm(REQUIRED_FIELDS);
-  expect([clusters.size, backupServers.size, warnings]).toEqual([1, 0, []]);
+  const { clusters, backupServers, warnings, notes } = await loadForm(REQUIRED_FIELDS);
+  expect([clusters.size, backupServers.size, warnings, notes]).toEqual([1, 0, [], false]);
+});
+
+it("the bundle's form can allow notes", async () => {
+  expect(await loadForm({ ...REQUIRED_FIELDS, notes: 'true' })).toMatchObject({ notes: true });
 });
 
 it("the bundle's form can connect a backup server, and let disks sleep", async () => {

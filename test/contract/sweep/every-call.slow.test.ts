@@ -78,8 +78,10 @@ beforeAll(async () => {
   const options = { authDelayMs: 20, coarseHistory: true, frozenClock: true, now: NIGHT };
   for (const release of RELEASES) clusters.set(release, await createLocalCluster({ ...options, release }));
   addDetours(clusterOf('9.0').world);
+  // Notes are allowed, so that the secrets planted in them are looked for.
+  const settings = { health: HEALTH, notes: true };
   for (const { release, role } of [...ROUNDS, ...LIMITED_ROLES.map((role) => ({ release: '9.3', role }) as const)])
-    harnesses.set(`${release} ${role}`, await openHarness({ demo: clusterOf(release), role, settings: { health: HEALTH } }));
+    harnesses.set(`${release} ${role}`, await openHarness({ demo: clusterOf(release), role, settings }));
 });
 afterAll(async () => {
   for (const harness of harnesses.values()) await harness.close();

@@ -1,0 +1,132 @@
+/** Notes reach no answer unless the owner allows them. test/e2e/cli/notes.test.ts searches resources, the page and the report. */
+
+import { describe, expect, test } from 'vitest';
+import { clusterTools } from '../support/cluster-tools.ts';
+import { someCalls } from '../support/combinations.ts';
+import { labWithNotes, PASSWORDS, passwordsIn } from '../support/lab-with-notes.ts';
+import { linesOf } from '../support/read-answer.ts';
+
+const [{ upid }] = labWithNotes().tasks;
+const SUBJECTS = [{}, { vmid: 100 }, { vmid: 101 }, { node: 'pve1' }, { upid }];
+
+/** The calls that ask for notes. */
+const FOR_NOTES = [
+  ['get_guest_config', { vmid: 100, notes: true }],
+  ['get_guest_config', { vmid: 101, notes: true, raw: true, current: true }],
+  ['get_guest_config', { vmid: [100, 101], notes: true }],
+  ['get_node_status', { node: 'pve1', sections: ['notes'] }],
+  ['get_node_status', { node: 'pve1', sections: ['all', 'reboot'] }],
+  ['get_cluster_config', { sections: ['notes'] }],
+  ['list_guests', { fields: ['vmid', 'description'] }],
+  ['list_guests', { where: ['notes~accounting'] }],
+  ['list_guests', { by: 'notes' }],
+  ['list_guests', { list: 'disks', fields: ['key', 'notes'] }],
+];
+const NEAR_NOTES = [
+  ['list_guests', { where: ['notes=acounting'] }],
+  ['list_guests', { by: 'notes', limit: 1 }],
+  ['search_inventory', { query: 'accounting', deep: true }],
+  ['search_inventory', { query: 'description=way', deep: true }],
+  ['get_task', { upid, lines: 5 }],
+  ['get_task', { upid, lines: 500 }],
+  ['get_task', { upid, grep: 'way in' }],
+  ['get_node_log', { node: 'pve1' }],
+  ['get_node_log', { node: 'pve1', grep: 'error' }],
+  ['get_node_log', { source: 'cluster' }],
+  ['get_incident_timeline', { grep: 'update' }],
+];
+const ALL_TOOLS = clusterTools.flatMap((tool) => {
+  const subjects = SUBJECTS.filter((args) => Object.keys(args).every((key) => key in tool.schema.shape));
+  return someCalls(tool, subjects).map((args) => [tool.name, args]);
+});
+
+/** Makes the calls, and returns all forms of their answers: text, JSON, the tables behind CSV, and the view's data. */
+async function askAll(lab, calls) {
+  const server = lab.serve();
+  const said = [];
+  for (const [tool, args] of calls) {
+    for (const form of ['text', 'structured']) {
+      const { sent, ...outcome } = await server.ask(tool, args, { form, tables: true, withBareValues: true, maxChars: 40_000 });
+      const cursor = Buffer.from(outcome.structured?.cursor ?? '', 'base64url');
+      said.push({ tool, args, found: passwordsIn(`${JSON.stringify(outcome)}${cursor}`) });
+    }
+  }
+  await server.close();
+  return said;
+}
+
+const allowing = (lab = labWithNotes()) => Object.assign(lab, { notes: true });
+const settingNotes = (text: string) => linesOf(text, 'Note').filter((line) => line.includes('PROXMOX_NOTES'));
+
+test('no tool shows a password from notes', async () => {
+  const said = await askAll(labWithNotes(), [...FOR_NOTES, ...NEAR_NOTES, ...ALL_TOOLS]);
+  expect(said.filter(({ found }) => found.length > 0)).toEqual([]);
+});
+
+test('once the owner allows notes, the same calls show every one', async () => {
+  const said = await askAll(allowing(), [...FOR_NOTES, ...NEAR_NOTES]);
+  expect(new Set(said.flatMap(({ found }) => found))).toEqual(new Set(Object.keys(PASSWORDS)));
+});
+
+describe('a log', () => {
+  test.each([false, true])('keeps the settings before the notes, and the next entry (structured: %s)', async (isStructured) => {
+    const ask = async (lab) => (await lab.ask('get_node_log', { node: 'pve1' })).text;
+    const text = await ask(labWithNotes(isStructured));
+    expect(passwordsIn(text)).toEqual([]);
+    expect(text).toMatch(/worker 7 failed.*-cores 2 -description/s);
+    expect(passwordsIn(await ask(allowing(labWithNotes(isStructured))))).toEqual(['journal', 'journalBelow']);
+  });
+
+  test("keeps the cluster log's next entry, and a task's result", async () => {
+    expect((await labWithNotes().ask('get_node_log', { source: 'cluster' })).text).toContain('job errors');
+    expect((await labWithNotes().ask('get_task', { upid, lines: 2 })).text).toContain('TASK ERROR: no such volume');
+  });
+
+  test('of a change without notes stays whole', async () => {
+    const lab = labWithNotes();
+    const lines = ['update VM 100: -delete description', 'Formatting the disk', 'TASK OK'];
+    lab.responses['/nodes/{node}/tasks/{upid}/log'] = lines.map((t, at) => ({ n: at + 1, t }));
+    const { text } = await lab.ask('get_task', { upid, lines: 5 });
+    for (const line of lines) expect(text).toContain(line);
+  });
+});
+
+test.each(FOR_NOTES)('%s %j names the setting once, unless it is set', async (tool, args) => {
+  expect(settingNotes((await labWithNotes().ask(tool, args)).text)).toHaveLength(1);
+  expect(settingNotes((await allowing().ask(tool, args)).text)).toEqual([]);
+});
+
+test("an answer that wasn't asked for notes offers them only if they can be shown", async () => {
+  const notesOf = async (lab) =>
+    linesOf((await lab.ask('get_guest_config', { vmid: 100 })).text, 'Note').filter((line) => /notes/i.test(line));
+  expect(await notesOf(labWithNotes())).toEqual([]);
+  expect(await notesOf(allowing())).toEqual([expect.stringContaining('notes=true')]);
+});
+
+test("a snapshot's description is shown", async () => {
+  const lab = labWithNotes();
+  lab.responses['/nodes/{node}/qemu/{vmid}/config'] = { snaptime: 1, description: 'before the upgrade' };
+  expect((await lab.ask('get_guest_config', { vmid: 100, snapshot: 'before', notes: true })).text).toContain(
+    'before the upgrade',
+  );
+});
+
+test.each([
+  ['notes~accounting', [100, 101]],
+  ['notes~walrus', [100]],
+  ['notes!~walrus', [101, 102]],
+  ['notes=none', [102]],
+  ['notes=Nextcloud*', [100, 101]],
+  ['notes~shown', []],
+])('where=%s finds %j, whether or not notes are shown', async (condition, vmids) => {
+  for (const lab of [labWithNotes(), allowing()]) {
+    const { structured } = await lab.ask('list_guests', { where: [condition] }, { form: 'structured' });
+    expect(structured.guests.map(({ vmid }) => vmid)).toEqual(vmids);
+  }
+});
+
+test('a program gets no bare value for withheld notes', async () => {
+  const options = { form: 'structured', withBareValues: true };
+  const { structured } = await labWithNotes().ask('list_guests', { fields: ['vmid', 'notes'] }, options);
+  expect(structured.guests.map(({ values }) => values.notes)).toEqual([undefined, undefined, []]);
+});
