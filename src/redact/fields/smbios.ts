@@ -11,8 +11,8 @@ const CREDENTIAL = /(io\.systemd\.credential[\w.]{0,32}:[^=:\s]{0,128}[=:])(\S+)
 
 function scrubPart(text: string): Scrubbed {
   return applyScrubbers(text, [
-    scrubFreeText,
     (all) => hideAfterPrefix(all, QUERY, () => true),
+    scrubFreeText,
     (all) => hideAfterPrefix(all, CREDENTIAL, () => true),
   ]);
 }

@@ -6,10 +6,10 @@ import { scrubDebugOutput } from './debug-output.ts';
 import { scrubFailedLogins } from './failed-logins.ts';
 import { scrubKeyLine } from './key-lines.ts';
 import { scrubLoggedCommand } from './log-commands.ts';
-import { scrubLoggedUrls } from './log-urls.ts';
 import { scrubLoggedValues, scrubQuotedAssignments } from './log-values.ts';
 import { scrubQemuCommands } from './qemu-lines.ts';
 import { scrubFreeText } from './scrub-text.ts';
+import { scrubLoggedUrls } from './url-keys.ts';
 
 /**
  * Scrubbers that recognise a whole secret by its position in the line. They run first, because the rules for free text might

@@ -15,6 +15,7 @@ import { scrubNearLabels } from './near-labels.ts';
 import { ownSecretPatterns } from './own-secrets.ts';
 import { scrubQuotedArgs } from './qemu-lines.ts';
 import { scrubTables } from './tables.ts';
+import { scrubWebAddresses } from './url-keys.ts';
 import { scrubSchemelessUrls, scrubUrls } from './url-secrets.ts';
 
 /** Removes secrets from finished answers, errors, logs and progress messages. */
@@ -209,6 +210,7 @@ const FREE_TEXT_SCRUBBERS = [
   scrubEncoded,
   scrubQuotedArgs,
   scrubUrls,
+  scrubWebAddresses,
   scrubSchemelessUrls,
   scrubAuthorization,
   scrubTables,

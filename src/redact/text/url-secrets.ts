@@ -94,9 +94,12 @@ function isSecretUserInfo(info: string, scheme: string): boolean {
   return /[:%]/.test(info) || /^https?:/i.test(scheme);
 }
 
-/** The two login patterns need `//` before `a:b@c` or a port after it. Otherwise it is more likely a volume's snapshot. */
-const SHARE_LOGIN = /((?<![\w/:])\/\/)[^\s@/:]{1,128}:(?!\d{1,5}\/)[^\s@]{1,256}(?=@)/g;
-const PROXY_LOGIN = /(?<![^\s"'(=])[\w.-]{1,64}:[^\s@:/]{1,256}(?=@[\w.-]{1,253}:\d{2,5}\b)/g;
+/**
+ * The two login patterns need `//` before `a:b@c` or a port after it. Otherwise it is more likely a volume's snapshot. Samba's
+ * programs write `%` for the colon.
+ */
+const SHARE_LOGIN = /((?<![\w/:])\/\/)[^\s@/:%]{1,128}[:%](?!\d{1,5}\/)[^\s@]{1,256}(?=@)/g;
+const PROXY_LOGIN = /(?<![^\s"'(=])[\w.-]{1,64}[:%][^\s@:/]{1,256}(?=@[\w.-]{1,253}:\d{2,5}\b)/g;
 const RBD_KEY = /(\brbd:\S{1,512}?:key=)(?!\[redacted)[^\s:,"']+/g;
 
 /** Redacts the credentials in `//user:password@host`, `user:password@host:port` and `rbd:pool/image:key=secret`. */

@@ -1,4 +1,4 @@
-/** Hides the parts of a logged URL that look like a credential, whatever the host: ping keys, webhooks, signatures, share links. */
+/** Hides the parts of a URL that look like a credential, whatever the host: ping keys, webhooks, signatures, share links. */
 
 import { decodePercent } from '../encodings.ts';
 import { applyScrubbers, type Candidate, hideAfterPrefix } from '../hide.ts';
@@ -97,9 +97,26 @@ function isSecretValue({ value, before: nameAndEquals }: Candidate): boolean {
   return looksLikeToken(decoded, MIN_TOKEN_CHARS) || (looksRandom(decoded) && !FILE_NAME.test(decoded));
 }
 
+/** Hides the keys in whatever a log's line may mean as a URL, such as `GET /ping/KEY` or `hc.example.com/KEY`. */
 export function scrubLoggedUrls(line: string): Scrubbed {
   return applyScrubbers(line, [
     (text) => (text.includes('/') ? scrubPaths(text) : { text, redacted: 0 }),
     (text) => hideAfterPrefix(text, PARAMETER, isSecretValue),
   ]);
+}
+
+const WEB_ADDRESS = /\bhttps?:\\?\/\\?\/[^\s"'<>]+/gi;
+
+/**
+ * Hides the keys in the URLs that begin with `http://` or `https://`. Outside a log nothing else counts, because a volume such as
+ * `local:100/WIN-7Q2K9XB4.vmdk,backup=0` looks like a host, a port and a key.
+ */
+export function scrubWebAddresses(text: string): Scrubbed {
+  let redacted = 0;
+  const scrubbed = text.replace(WEB_ADDRESS, (address) => {
+    const result = scrubLoggedUrls(address);
+    redacted += result.redacted;
+    return result.text;
+  });
+  return { text: scrubbed, redacted };
 }
