@@ -1,7 +1,7 @@
 /** Runs `mcp-proxmox report`: loads the settings, and reports on the cluster that is meant, or on each. */
 
 import { ConfigErrors } from '../../config/config-error.ts';
-import { DOCTYPE } from '../../view/page.ts';
+import { REPORT_OPENING } from '../../view/page.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { withDefaultSettingsFile } from '../open-settings.ts';
 import { linePrinter } from '../print-line.ts';
@@ -44,7 +44,7 @@ export async function runReport(flags: ReportFlags): Promise<ExitCode> {
   if (output !== undefined) printOutput(output);
   if (output !== undefined || errors.length > 0) notices.forEach(printLine);
   if (errors.length > 0) throw errors[0];
-  if (process.stdout.isTTY && output?.startsWith(DOCTYPE)) printLine(PAGE_ON_TERMINAL_HINT);
+  if (process.stdout.isTTY && output?.startsWith(REPORT_OPENING)) printLine(PAGE_ON_TERMINAL_HINT);
   return code;
 }
 
