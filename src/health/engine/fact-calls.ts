@@ -10,8 +10,8 @@
 import { isPartOfReport, withTimeout } from '../../api/call.ts';
 import { type Call, type Reuse, withCache } from '../../pve/api/call.ts';
 import { type FactDefinition, FULLY_CHECKED, type HealthScope, RECENT_S } from './define-fact.ts';
+import { guestsToScan } from './guests-in-scope.ts';
 import { paced } from './pacing.ts';
-import { guestsToScan } from './read-guests.ts';
 
 /** The share of a report's time for ordinary facts. The rest is reserved for those marked `isReadLast`. */
 const MAIN_FACTS_TIME_SHARE = 0.9;

@@ -4,8 +4,9 @@ import { readableGuests } from '../../pve/guests/config-scan.ts';
 import type { Fact, ReadContext } from './define-fact.ts';
 import { problemFactGaps } from './guest-fact.ts';
 import type { GuestFact } from './guest-reader.ts';
+import { guestsToScan, isInVmidRange } from './guests-in-scope.ts';
 import type { FactGap } from './missing-data.ts';
-import { guestsToScan, isInVmidRange, scanGuests } from './read-guests.ts';
+import { scanGuests } from './read-guests.ts';
 import { toFactGaps } from './to-fact-gaps.ts';
 
 /** Explains why checks that compare all guests can't run, if `fact` wasn't read for all of them in this call. */

@@ -4,7 +4,7 @@ import { readableGuests } from '../../pve/guests/config-scan.ts';
 import { type Guest, isStale } from '../../pve/inventory/inventory.ts';
 import { type Fact, type HealthScope, staleNodeGaps } from './define-fact.ts';
 import { offlineGuestFactGaps } from './guest-fact.ts';
-import { isInScope } from './read-guests.ts';
+import { isInScope } from './guests-in-scope.ts';
 import { toFactGaps } from './to-fact-gaps.ts';
 
 /** Returns the readable guests in scope. If a node has stopped reporting, its guests lose their outdated status and usage. */

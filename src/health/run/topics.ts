@@ -18,7 +18,7 @@ import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { factDefinitionOf, type HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';
 import type { FactDefinition } from '../engine/define-fact.ts';
-import { queriesAgent } from '../engine/read-guests.ts';
+import { queriesAgent } from '../engine/scan-agents.ts';
 import { backupDependencies } from '../subject/backup-dependencies.ts';
 import { isAbout } from '../subject/match-dependency.ts';
 

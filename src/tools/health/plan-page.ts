@@ -7,8 +7,8 @@
 
 import type { Severity } from '../../findings/severity.ts';
 import type { Check } from '../../health/engine/define-check.ts';
+import { guestsToScan } from '../../health/engine/guests-in-scope.ts';
 import { readHealthBase } from '../../health/engine/read-base.ts';
-import { guestsToScan } from '../../health/engine/read-guests.ts';
 import { isPerGuestCheck } from '../../health/run/comparing-checks.ts';
 import type { Examination, HealthRequest } from '../../health/run/examine.ts';
 import { type CheckSelection, namesChecks, selectChecks, selectClusterChecksForNode } from '../../health/run/select-checks.ts';
