@@ -1,5 +1,5 @@
 /**
- * Picks the node that a guest would go to, from its *assessment*: the obstacles that hinder it on each other node.
+ * Picks the node that a guest would go to, from its `MoveOptions`: the obstacles that hinder it on each other node.
  *
  * Suppose that a VM's bridge is missing on hv3, but not on hv2. An administrator picks hv2, and nothing hinders the migration. HA
  * may pick either node, so its migration is risky: `HA may choose hv3, but bridge vmbr1 is missing on hv3`.
@@ -22,12 +22,12 @@ export interface Destination {
 const NO_NODE: Obstacle = { what: 'node', live: 'no', offline: 'no', recovery: 'no', detail: 'no other node is online' };
 
 /** The node that an administrator would choose: the first of `hosts` with the best verdict. */
-export function bestDestination(assessment: MoveOptions, hosts: readonly Host[], way: Way): Destination {
-  const isSingleNode = assessment.model.hosts.size === 1;
+export function bestDestination(moveOptions: MoveOptions, hosts: readonly Host[], way: Way): Destination {
+  const isSingleNode = moveOptions.model.hosts.size === 1;
   if (isSingleNode) return { host: undefined, obstacles: [] };
   let best: Destination = { host: undefined, obstacles: [NO_NODE] };
   for (const host of hosts) {
-    const obstacles = assessment.obstaclesOn(host);
+    const obstacles = moveOptions.obstaclesOn(host);
     if (best.host === undefined || rankOf(obstacles, way) < rankOf(best.obstacles, way)) best = { host, obstacles };
     if (verdictOf(obstacles, way) === 'yes') break;
   }
@@ -48,15 +48,15 @@ const RELOCATABLE_TOPICS: ReadonlySet<Topic> = new Set([
  * Returns the node that HA would send the guest to, and what hinders it there. HA doesn't look at disks, devices or networks. It
  * takes the least loaded of the nodes that its rules allow (`move.options`), so the guest must work on all of them.
  */
-export function haDestination(assessment: MoveOptions, way: Way): Destination {
-  const { model, move, resource: haResource, constraints: haRules } = assessment;
+export function haDestination(moveOptions: MoveOptions, way: Way): Destination {
+  const { model, move, resource: haResource, constraints: haRules } = moveOptions;
   if (haRules?.unknownRule !== undefined) {
     // A rule that we can't evaluate may exclude any of these nodes, so only what hinders the guest on the best one is certain.
     const allowedNodes = move?.options ?? [];
     const hosts = model.online.filter(({ node }) => allowedNodes.includes(node));
-    return { host: undefined, obstacles: hosts.length === 0 ? [] : bestDestination(assessment, hosts, way).obstacles };
+    return { host: undefined, obstacles: hosts.length === 0 ? [] : bestDestination(moveOptions, hosts, way).obstacles };
   }
-  const { failing, worstViable } = judgeHaChoices(assessment, way);
+  const { failing, worstViable } = judgeHaChoices(moveOptions, way);
   const [firstFailing] = failing;
   // The guest would fail on every node that HA may choose, or there is none.
   if (worstViable === undefined) return firstFailing ?? { host: undefined, obstacles: [] };
