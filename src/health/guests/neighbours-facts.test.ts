@@ -28,7 +28,7 @@ test.each([
       read.add(vmid);
       return { onboot: 1 };
     });
-    const request = { checks: selectChecks({ check: ['G23'] }), vmid: 100, host: 'n1', isAboutAll: false };
+    const request = { checks: selectChecks({ check: ['G23'] }), vmid: 100, nodeToQuery: 'n1', isAboutAll: false };
     const { verdict } = await examine(call, { ...scopeOf([]).base, inventory }, request);
     expect([verdict.findings.map((found) => found.severity), read.size]).toEqual([[severity], others]);
   },

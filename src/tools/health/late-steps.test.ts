@@ -25,7 +25,7 @@ test.each([
 test('many late checks are asked for by area only after a quick look, since a deep check has read their areas', () => {
   const some = nodeChecks.slice(0, 7);
   expect(narrowerScopes(late(some), healthChecks, { deep: false })).toEqual([{ area: ['nodes'], deep: true }]);
-  expect(narrowerScopes(late(some), nodeChecks, { deep: true, host: 'pve1' })).toEqual([
+  expect(narrowerScopes(late(some), nodeChecks, { deep: true, nodeToQuery: 'pve1' })).toEqual([
     { check: some.map(shortId), node: 'pve1' },
   ]);
 });
@@ -55,5 +55,5 @@ test('if every requested check was late, the call is limited to a node, unless i
   const check = checkOf('D01');
   const gaps = [{ check, nodes: ['pve2'] }];
   expect(narrowerScopes(gaps, [check], { deep: true })).toEqual([{ check: ['D01'], node: 'pve2' }]);
-  expect(narrowerScopes(gaps, [check], { deep: true, host: 'pve2' })).toEqual([]);
+  expect(narrowerScopes(gaps, [check], { deep: true, nodeToQuery: 'pve2' })).toEqual([]);
 });

@@ -20,7 +20,7 @@ import { checksForPage, type NextPage } from './continuation.ts';
 const MAX_NAMED_CHECKS = 6;
 
 /** How the call was made: whether it is deep, and the node that it is limited to. */
-type Scope = Pick<HealthRequest, 'deep' | 'host'>;
+type Scope = Pick<HealthRequest, 'deep' | 'nodeToQuery'>;
 
 /** A check that lacked late data, and the nodes on which it did. */
 type LateGap = Pick<CheckGap, 'check' | 'nodes'>;
@@ -65,7 +65,7 @@ export function narrowerScopes(
 function narrowerScope(
   lateGaps: readonly LateGap[],
   requestedChecks: readonly Check[],
-  { deep: wasDeep, host: queriedNode }: Scope,
+  { deep: wasDeep, nodeToQuery: queriedNode }: Scope,
 ): CallArguments | undefined {
   const ids = unique(lateGaps.map(({ check }) => shortId(check)));
   const areas = unique(lateGaps.map(({ check }) => check.area));

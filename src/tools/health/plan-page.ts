@@ -57,10 +57,10 @@ export async function planPage(call: Call, args: Args, range: GuestRange): Promi
   const isUnfiltered = [args.area, args.check, onlyNodeToQuery].every((filter) => filter === undefined);
   const request: HealthRequest = {
     checks: checksForPage(range.from, selectedChecks),
-    // `node` and `vmid` say what the answer is about. With both arguments, that is the guest.
-    node: namedGuest === undefined ? args.node : undefined,
+    // `nodeInFocus` and `vmid` say what the answer is about. With both arguments, that is the guest.
+    nodeInFocus: namedGuest === undefined ? args.node : undefined,
     vmid: args.vmid,
-    host: onlyNodeToQuery,
+    nodeToQuery: onlyNodeToQuery,
     after: range.from,
     upTo: vmidToStopAt(range, scannableGuests),
     deep: args.deep === true || args.vmid !== undefined || namesChecks(args),

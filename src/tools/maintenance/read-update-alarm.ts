@@ -32,7 +32,8 @@ export async function readUpdateAlarm(
   { node, hasUpdates, reported }: UpdateQuestion,
 ): Promise<Reading<FindingGroup<RankedFinding> | undefined>> {
   const checks = hasUpdates ? LASTING_CHECKS : UPDATE_CHECKS;
-  const { verdict } = await examine(call, await readHealthBase(call), { checks, node, host: node, isAboutAll: false });
+  const request = { checks, nodeInFocus: node, nodeToQuery: node, isAboutAll: false };
+  const { verdict } = await examine(call, await readHealthBase(call), request);
   const [worst] = problemGroups(verdict.findings, 'warning');
   return withGaps(worst, toAnswerGaps(verdict.checkGaps, reported));
 }

@@ -43,10 +43,10 @@ async function runBootChecks(call: Call, node: string): Promise<readonly HealthV
   // `peers` are the other guests' configurations.
   const comparisons = checks.filter(({ needs }) => needs.includes('peers'));
   const nodeChecks = checks.filter((check) => !comparisons.includes(check));
-  const onNode = await examine(call, base, { checks: nodeChecks, node, host: node, isAboutAll: false });
+  const onNode = await examine(call, base, { checks: nodeChecks, nodeInFocus: node, nodeToQuery: node, isAboutAll: false });
   const guestsOnNode = [...(onNode.facts.details.data?.values() ?? [])];
   if (!guestsOnNode.some(isOffButStartsAtBoot)) return [onNode.verdict];
-  const acrossNodes = await examine(call, base, { checks: comparisons, node, isAboutAll: false });
+  const acrossNodes = await examine(call, base, { checks: comparisons, nodeInFocus: node, isAboutAll: false });
   return [onNode.verdict, acrossNodes.verdict];
 }
 

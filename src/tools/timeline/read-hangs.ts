@@ -115,7 +115,8 @@ function seemsToHang(guest: Guest, clockAhead: number): boolean {
 async function readHang(call: Call, inventory: Inventory, guest: Guest, from: number): Promise<Reading<Hang | undefined>> {
   const { node, vmid } = guest;
   const base = { ...(await readHealthBase(call)), inventory };
-  const { verdict, facts } = await examine(call, base, { checks: HANG_CHECKS, vmid, host: node, deep: true, isAboutAll: false });
+  const request = { checks: HANG_CHECKS, vmid, nodeToQuery: node, deep: true, isAboutAll: false };
+  const { verdict, facts } = await examine(call, base, request);
   const checkGaps = toAnswerGaps(verdict.checkGaps, NO_GAPS);
   const found = verdict.findings.find(({ severity, finding }) => severity !== 'info' && finding.on.vmid === vmid);
   if (found === undefined) return withGaps(undefined, checkGaps);
