@@ -46,7 +46,7 @@ export function listGuestResults(run: BackupRun, sources: HistorySources): reado
 function inferGuestsOfRun({ task, log, jobs }: BackupRun, { guests, tasks }: HistorySources): readonly number[] {
   const onlyVmid = taskVmid(task);
   if (onlyVmid !== undefined) return [onlyVmid];
-  const hasLogLines = log !== undefined && log.length > 0;
+  const hasLogLines = log !== undefined && log.lineCount > 0;
   const isFailedJobRun = task.state === 'failed' && hasLogLines && jobs.length > 0;
   if (!isFailedJobRun) return [];
   const laterArrivals = tasks

@@ -259,7 +259,7 @@ function createLogReader(call: Call, inventory: Inventory): LogReader {
     if (wouldFailAgain) giveUpOn(node);
     if (record === undefined) return;
     records.set(upid, record);
-    budget.lines -= record.length;
+    budget.lines -= record.lineCount;
     const why = `a backup's log on ${node} is long, and only part of it was read`;
     gaps.push(truncationGaps(!record.isWhole, `the end of a long backup log on ${node}`, why));
   }
