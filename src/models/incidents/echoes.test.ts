@@ -2,16 +2,17 @@ import { expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row } from '../../../test/support/digest.ts';
 import { task } from '../../../test/support/health-facts.ts';
 import { isEchoOfTask } from './echoes.ts';
-import { incidentsIn, leadOf } from './incidents.ts';
-import type { TimelineEvent } from './timeline.ts';
+import { incidentsIn } from './incidents.ts';
+import type { JournalEvent } from './timeline.ts';
+import { leadOf } from './worst-incident.ts';
 
 const FAILURE = `start failed: command '/usr/bin/kvm -id 140 ${'-device thing '.repeat(60)}' failed: got timeout`;
 const TIMEOUT: Row = [900, `pve-guests[5]: ${FAILURE}`, 3];
 const hang = (ago: number): Row => [ago, 'kernel: INFO: task scan:77 blocked for more than 122 seconds.', 3];
 
-function eventsOf(...rows: readonly Row[]): readonly TimelineEvent[] {
+function eventsOf(...rows: readonly Row[]): readonly JournalEvent[] {
   const { unusual } = digestOfRows([...ordinaryDays(), ...rows]);
-  const common = { source: 'journal', node: 'pve1', vmid: undefined } as const;
+  const common = { kind: 'journal', source: 'journal', node: 'pve1', vmid: undefined } as const;
   return unusual
     .map((lines, place) => ({ ...common, time: lines.first, level: lines.level, what: lines.example ?? '', lines, place }))
     .sort((a, b) => a.time - b.time);

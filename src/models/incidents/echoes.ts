@@ -13,7 +13,7 @@ import { quotablePartOf } from '../../logs/quoted-programs.ts';
 import { type Task, taskVmid, timeOfTask } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import type { TimelineEvent } from './timeline.ts';
+import { type JournalEvent, linesOf, type TimelineEvent } from './timeline.ts';
 
 /** The records of one event, on any node, lie within this many seconds. */
 const SAME_MOMENT_SECONDS = 5;
@@ -23,10 +23,10 @@ const GUEST_STARTED = /^Started (?:\d+\.scope|pve-container@)|^VM \d+ started wi
  * Whether a journal line only says that one of these tasks began, ended or failed. A line from while it ran is kept, because
  * it can show that the task hangs.
  */
-export function isEchoOfTask(event: TimelineEvent, tasks: readonly Task[]): boolean {
+export function isEchoOfTask(event: JournalEvent, tasks: readonly Task[]): boolean {
   const { level, lines: similarLines } = event;
-  const text = similarLines?.example;
-  const isSingleQuotedLine = text !== undefined && similarLines?.count === 1;
+  const text = similarLines.example;
+  const isSingleQuotedLine = text !== undefined && similarLines.count === 1;
   if (!isSingleQuotedLine) return false;
   const { fault, first: loggedAt } = similarLines;
   // An error or warning may repeat a task's error. An unmistakable fault always keeps its row.
@@ -64,15 +64,14 @@ function repeatsErrorOf(task: Task, { node, time }: TimelineEvent, line: string)
  * @param events in time order
  */
 export function foldNodes(events: readonly TimelineEvent[]): readonly TimelineEvent[] {
-  const quoted = events.filter(({ lines }) => lines?.example !== undefined);
+  const quoted = events.filter((event) => linesOf(event)?.example !== undefined);
   // `what` is the text of the event's row.
   const quotedByText = groupBy(quoted, ({ what }) => what);
   const mergedAway = new Set<TimelineEvent>();
   const result: TimelineEvent[] = [];
   for (const event of events) {
     if (mergedAway.has(event)) continue;
-    const isFromJournal = event.lines !== undefined;
-    const sameText = isFromJournal ? (quotedByText.get(event.what) ?? []) : [];
+    const sameText = event.kind === 'journal' ? (quotedByText.get(event.what) ?? []) : [];
     const copies = sameText.filter((other) => other.node !== event.node && isSameMoment(other.time, event.time));
     for (const copy of copies) mergedAway.add(copy);
     const otherNodes = copies.flatMap(({ node }) => node ?? []);

@@ -12,14 +12,18 @@ import { replicationEvents } from '../../tools/timeline/task-events.ts';
 import { timelineLines } from '../../tools/timeline/timeline-headline.ts';
 import { timelineTables } from '../../tools/timeline/timeline-tables.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
-import { incidentsIn, leadOf } from './incidents.ts';
+import { incidentsIn } from './incidents.ts';
 import { withNames } from './shared-parts.ts';
 import { mergeEvents, type TimelineEvent } from './timeline.ts';
+import { leadOf } from './worst-incident.ts';
 
 const SPAN = { from: NOW - DAY, to: NOW };
 
+const KINDS = { kernel: 'journal', journal: 'journal', boot: 'boot', guest: 'outage', task: 'run', replication: 'run' };
+
 function event(ago: number, source: TimelineEvent['source'], level: Level, more: Partial<TimelineEvent> = {}): TimelineEvent {
-  return { time: NOW - ago, source, level, node: 'n1', vmid: undefined, what: `${source} ${ago}`, ...more };
+  const kind = KINDS[source] ?? 'other';
+  return { kind, time: NOW - ago, source, level, node: 'n1', vmid: undefined, what: `${source} ${ago}`, ...more };
 }
 
 function logged(...rows: Row[]): readonly TimelineEvent[] {
@@ -382,8 +386,8 @@ test.each([
   const [first] = logged([900, 'pvedaemon[7]: failed to connect to monitor socket: Connection refused']);
   const lines = first?.lines;
   const events = [
-    event(900, 'journal', 'error', { lines, vmid: 200 }),
-    event(ago, 'journal', 'error', { lines, node, vmid: 201 }),
+    event(900, 'journal', 'error', { lines, place: 0, vmid: 200 }),
+    event(ago, 'journal', 'error', { lines, place: 0, node, vmid: 201 }),
   ];
   expect(incidentsIn(mergeEvents(SPAN, events))).toHaveLength(count);
 });

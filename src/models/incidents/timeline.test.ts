@@ -235,7 +235,7 @@ describe('historyEvents', () => {
       nodeBoots: [],
       logged: [],
     });
-    const kill = { ...gap, source: 'kernel', level: 'error', place: 0, time: gap.time + 30 } as const;
+    const kill = { ...gap, kind: 'journal', source: 'kernel', level: 'error', place: 0, time: gap.time + 30 } as const;
     const events = historyEvents({ target: GUEST, points: broken }, SPAN, { tasks: [], nodeBoots: [], logged: [kill] });
     expect(mergeEvents(SPAN, events, [kill]).map(({ source }) => source)).toEqual(['kernel', 'metrics']);
   });
@@ -250,6 +250,7 @@ describe('historyEvents', () => {
 
 test('mergeEvents sorts by time, puts causes before consequences, and drops events outside the span', () => {
   const event = (time: number, source: 'task' | 'metrics', what: string) => ({
+    kind: source === 'task' ? 'run' : 'other',
     time,
     source,
     what,

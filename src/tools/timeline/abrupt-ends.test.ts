@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
 import { digestOfRows } from '../../../test/support/digest.ts';
-import type { TimelineEvent } from '../../models/incidents/timeline.ts';
+import type { BootEvent } from '../../models/incidents/timeline.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { describeAbruptEndPatterns, withTasksBefore } from './abrupt-ends.ts';
 
-function end(lastSeen: number, node = 'n1', previousEnd: 'abrupt' | 'clean' = 'abrupt'): TimelineEvent {
-  return { time: lastSeen + 200, lastSeen, source: 'boot', level: 'error', node, vmid: undefined, what: '', previousEnd };
+function end(lastSeen: number, node = 'n1', previousEnd: 'abrupt' | 'clean' = 'abrupt'): BootEvent {
+  const time = lastSeen + 200;
+  return { kind: 'boot', time, lastSeen, source: 'boot', level: 'error', node, vmid: undefined, what: '', previousEnd };
 }
 
 function task(start: number, more: Partial<Task> = {}): Task {
@@ -42,7 +43,16 @@ test('the watchdog is named only if it expired on that node, at that time', () =
   const clauses = (line: string, node: string, later: number) => {
     const [lines] = digestOfRows([[900, `watchdog-mux[2]: client watchdog ${line}`]]).unusual;
     if (lines === undefined) throw new Error('The line is no news.');
-    const logged = { time: lines.first, source: 'journal', level: 'error', node, vmid: undefined, what: '', lines } as const;
+    const logged = {
+      kind: 'journal',
+      time: lines.first,
+      source: 'journal',
+      level: 'error',
+      node,
+      vmid: undefined,
+      what: '',
+      lines,
+    } as const;
     return describeAbruptEndPatterns([logged, end(lines.first + later)]).length;
   };
   expect(clauses('expired', 'n1', 5)).toBe(1);

@@ -4,7 +4,13 @@
  */
 
 import { formatDuration, inSentence, shortList } from '../../answer/units.ts';
-import type { TimelineEvent } from '../../models/incidents/timeline.ts';
+import {
+  type BootEvent,
+  findFencing,
+  isAbruptBoot,
+  type JournalEvent,
+  type TimelineEvent,
+} from '../../models/incidents/timeline.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -16,8 +22,8 @@ const SAME_OUTAGE_S = 3 * MINUTE;
 const MAX_NAMED = 3;
 
 /** If a boot followed an abrupt end, appends the tasks of the node's last minutes to the event's text. */
-export function withTasksBefore(boot: TimelineEvent, tasks: readonly Task[]): TimelineEvent {
-  const lastTasks = followsAbruptEnd(boot) ? tasksBefore(boot, tasks) : [];
+export function withTasksBefore(boot: BootEvent, tasks: readonly Task[]): BootEvent {
+  const lastTasks = isAbruptBoot(boot) ? tasksBefore(boot, tasks) : [];
   if (lastTasks.length === 0) return boot;
   const descriptions = lastTasks.map(
     (task) => `${describeTask(task)} (${formatDuration(Math.max(0, wentDownAt(boot) - (task.start ?? 0)))} earlier)`,
@@ -27,21 +33,17 @@ export function withTasksBefore(boot: TimelineEvent, tasks: readonly Task[]): Ti
 
 /** Returns sentences about what the abrupt ends share: their time, or an expired watchdog. */
 export function describeAbruptEndPatterns(events: readonly TimelineEvent[]): readonly string[] {
-  const boots = events.filter(followsAbruptEnd);
+  const boots = events.filter((event) => event.kind === 'boot').filter(isAbruptBoot);
   return [...togetherClause(boots), ...watchdogClause(boots, events)];
 }
 
-function followsAbruptEnd({ previousEnd }: TimelineEvent): boolean {
-  return previousEnd === 'abrupt';
-}
-
 /** Returns the time of the node's last journal line before the boot or, failing that, of the boot. */
-function wentDownAt({ lastSeen, time }: TimelineEvent): number {
+function wentDownAt({ lastSeen, time }: BootEvent): number {
   return lastSeen ?? time;
 }
 
 /** Returns the tasks that ran on the node just before it went down. Of a repeated task, only the newest run is kept. */
-function tasksBefore(boot: TimelineEvent, tasks: readonly Task[]): readonly Task[] {
+function tasksBefore(boot: BootEvent, tasks: readonly Task[]): readonly Task[] {
   const recent = tasks.filter((task) => {
     const { node, start = 0, end = start } = task;
     return node === boot.node && !isTaskType(task, 'console') && start < boot.time && end >= wentDownAt(boot) - TASK_LOOKBACK_S;
@@ -54,15 +56,15 @@ function describeTask(task: Task): string {
   return [task.type, task.id].filter(Boolean).join(' ');
 }
 
-function nodesOf(boots: readonly TimelineEvent[]): readonly string[] {
+function nodesOf(boots: readonly BootEvent[]): readonly string[] {
   return [...new Set(boots.flatMap(({ node }) => node ?? []))];
 }
 
-function wentDownTogether(a: TimelineEvent, b: TimelineEvent): boolean {
+function wentDownTogether(a: BootEvent, b: BootEvent): boolean {
   return Math.abs(wentDownAt(a) - wentDownAt(b)) <= SAME_OUTAGE_S;
 }
 
-function togetherClause(boots: readonly TimelineEvent[]): readonly string[] {
+function togetherClause(boots: readonly BootEvent[]): readonly string[] {
   const groups = boots.map((boot) => boots.filter((other) => wentDownTogether(boot, other)));
   const together = groups.find((group) => nodesOf(group).length > 1);
   if (together === undefined) return [];
@@ -72,14 +74,14 @@ function togetherClause(boots: readonly TimelineEvent[]): readonly string[] {
 }
 
 /** Whether the event's first or last line was logged on the boot's node at about the time when it went down. */
-function coincidesWithEnd({ node, time, lines }: TimelineEvent, boot: TimelineEvent): boolean {
-  return node === boot.node && [time, lines?.last ?? time].some((at) => Math.abs(wentDownAt(boot) - at) <= SAME_OUTAGE_S);
+function coincidesWithEnd({ node, time, lines }: JournalEvent, boot: BootEvent): boolean {
+  return node === boot.node && [time, lines.last].some((at) => Math.abs(wentDownAt(boot) - at) <= SAME_OUTAGE_S);
 }
 
 /** Names the nodes whose watchdog expired as they went down. Says nothing after a fencing, whose own text names the watchdog. */
-function watchdogClause(boots: readonly TimelineEvent[], events: readonly TimelineEvent[]): readonly string[] {
-  if (events.some(({ fencing }) => fencing !== undefined)) return [];
-  const expiries = events.filter(({ lines }) => lines?.fault === 'watchdog');
+function watchdogClause(boots: readonly BootEvent[], events: readonly TimelineEvent[]): readonly string[] {
+  if (findFencing(events) !== undefined) return [];
+  const expiries = events.filter((event) => event.kind === 'journal').filter(({ lines }) => lines.fault === 'watchdog');
   const fencedBoots = boots.filter((boot) => expiries.some((expiry) => coincidesWithEnd(expiry, boot)));
   const share = fencedBoots.length === boots.length ? '' : ` before ${fencedBoots.length} of the ${boots.length} abrupt ends`;
   return fencedBoots.length === 0

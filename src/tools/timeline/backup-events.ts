@@ -19,6 +19,7 @@ import { taskEvents } from './task-events.ts';
 export function jobBackupEvents(events: BackupEvents, vmid: number, span: Period): readonly TimelineEvent[] {
   const { runs, running, deletions } = events;
   const toEvent = ({ start = 0, node, upid }: Task, level: Level, what: string): TimelineEvent => ({
+    kind: 'run',
     time: Math.max(start, span.from),
     source: 'task',
     level,

@@ -63,6 +63,7 @@ test.each([
   ['another node', 'n2', true],
 ])('in a crowded timeline, a simultaneous error on %s (%s) has its own row: %s', (_, node, isShown) => {
   const logged = (node, time, example) => ({
+    kind: 'journal',
     time,
     source: 'journal',
     level: 'error',

@@ -1,7 +1,7 @@
 /** Gives a period's console sessions one row in the text. A team opens dozens a day, which would crowd out what it changed. */
 
 import { counted, isoMinute, shortList } from '../../answer/units.ts';
-import type { TimelineEvent } from '../../models/incidents/timeline.ts';
+import type { RunEvent, TimelineEvent } from '../../models/incidents/timeline.ts';
 import { parseUpid } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { unique } from '../../util/collections/unique.ts';
@@ -19,7 +19,8 @@ interface FoldedSessions {
 /** @param events in time order. */
 export function foldConsoleSessions(events: readonly TimelineEvent[]): FoldedSessions {
   const taskOf = ({ upid = '' }: TimelineEvent) => parseUpid(upid);
-  const sessions = events.filter((event) => event.level === 'info' && isTaskType(taskOf(event), 'console'));
+  const taskEvents = events.filter((event) => event.kind === 'run');
+  const sessions = taskEvents.filter((event) => event.level === 'info' && isTaskType(taskOf(event), 'console'));
   const [first] = sessions;
   const last = sessions.at(-1);
   if (first === undefined || last === undefined || sessions.length <= MAX_SEPARATE_SESSIONS) return { events, folded: new Set() };
@@ -32,10 +33,11 @@ export function foldConsoleSessions(events: readonly TimelineEvent[]): FoldedSes
   const nodes = sessions.filter(({ vmid }) => vmid === undefined).flatMap(({ node }) => node ?? []);
   const targets = unique([...nodes, ...sessions.flatMap(({ vmid }) => vmid ?? [])]);
   const what = `${counted(count, 'console session')} since ${isoMinute(first.time)}, by ${shortList(users)}, on ${shortList(targets)}${errors}`;
-  const summary: TimelineEvent = { time: last.time, source: 'task', level: 'info', node: undefined, vmid: undefined, what };
+  const { time } = last;
+  const summary: RunEvent = { kind: 'run', time, source: 'task', level: 'info', node: undefined, vmid: undefined, what };
   return { events: events.map((event) => (event === last ? summary : event)), folded: new Set(sessions) };
 }
 
-function countRuns(events: readonly TimelineEvent[]): number {
+function countRuns(events: readonly RunEvent[]): number {
   return events.reduce((sum, { runs = 1 }) => sum + runs, 0);
 }

@@ -8,7 +8,7 @@ import type { Level } from '../../logs/digest.ts';
 import { type NamedFault, recogniseFault } from '../../logs/faults.ts';
 import { levelOfLine } from '../../logs/line-level.ts';
 import { changedValue, guestNamedIn, withoutStamps } from '../../logs/line-shape.ts';
-import type { TimelineEvent } from '../../models/incidents/timeline.ts';
+import type { EventBase } from '../../models/incidents/timeline.ts';
 import type { FoundLine } from '../../pve/logs/find-lines.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 
@@ -25,7 +25,7 @@ const PAUSE_TOLERANCE_DIVISOR = 10;
 
 type Lines = readonly [FoundLine, ...FoundLine[]];
 
-export interface FoundEvent extends Omit<TimelineEvent, 'level'> {
+export interface FoundEvent extends Omit<EventBase, 'level'> {
   readonly severity: Level;
   readonly node: string;
   /** The line that stands for the others. */

@@ -4,13 +4,18 @@
  * known kind of failure.
  */
 
-import type { LineGroup } from '../../logs/digest.ts';
 import { groupText } from '../../logs/digest-lines.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { faultTypeOf, problemName } from '../../logs/faults.ts';
 import { SYSTEMD_UNIT } from '../../logs/fold-lines.ts';
-import type { Incident } from '../../models/incidents/incidents.ts';
-import type { EventSource, TimelineEvent } from '../../models/incidents/timeline.ts';
+import type { Incident } from '../../models/incidents/incident.ts';
+import {
+  type EventSource,
+  findFencing,
+  type JournalEvent,
+  linesOf,
+  type TimelineEvent,
+} from '../../models/incidents/timeline.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
@@ -31,14 +36,13 @@ const SOURCE_NAMES: Partial<Record<EventSource, string>> = {
 
 /** Returns a short name, such as `fenced` or `reboot`. The name quotes no log, so a report can save it. */
 export function incidentName(incident: Incident): string {
-  if (incident.events.some(({ fencing }) => fencing !== undefined)) return 'fenced';
-  const howNodeWentDown = incident.boot?.previousEnd;
-  return howNodeWentDown === undefined ? causeName(incident) : BOOT_NAMES[howNodeWentDown];
+  if (findFencing(incident.events) !== undefined) return 'fenced';
+  return incident.boot === undefined ? causeName(incident) : BOOT_NAMES[incident.boot.previousEnd];
 }
 
 /** Like {@link incidentName}, without regard to a boot. */
 export function causeName({ lead, events }: Incident): string {
-  const lines = events.find((event) => event.lines?.fault !== undefined)?.lines ?? lead.lines;
+  const lines = events.map(linesOf).find((group) => group?.fault !== undefined) ?? linesOf(lead);
   if (lines !== undefined) return problemName(lines);
   return lead.name ?? SOURCE_NAMES[lead.source] ?? 'an incident';
 }
@@ -46,7 +50,7 @@ export function causeName({ lead, events }: Incident): string {
 /** Returns the text of the lead event or, for a boot, the boot's text with the logged cause inserted after its first clause. */
 export function incidentText({ boot, lead }: Incident): string {
   if (boot === undefined) return lead.what;
-  if (lead.lines === undefined) return boot.what;
+  if (lead.kind !== 'journal') return boot.what;
   const [bootClause, ...otherClauses] = boot.what.split('; ');
   return [bootClause, ...loggedBefore(lead), ...otherClauses].join('; ');
 }
@@ -54,9 +58,9 @@ export function incidentText({ boot, lead }: Incident): string {
 /** What happened, as a sentence without its full stop. It heads the incident on the page, and begins the tool's headline. */
 export function incidentTitle(incident: Incident): string {
   const { lead, boot, events } = incident;
-  const fencing = events.find((event) => event.fencing !== undefined)?.fencing;
+  const fencing = findFencing(events)?.fencing;
   if (fencing !== undefined) return `Node ${fencing.node} was ${fencing.isLogged ? '' : 'probably '}fenced`;
-  if (boot?.previousEnd !== undefined) {
+  if (boot !== undefined) {
     // A boot leads its incident if no problem preceded it. Its own `name` then says what forced the shutdown, if anything did.
     const cause = boot === lead ? boot.name : causeName(incident);
     return `Node ${boot.node} ${BOOT_VERBS[boot.previousEnd]}${cause === undefined ? '' : `, after ${cause}`}`;
@@ -67,23 +71,23 @@ export function incidentTitle(incident: Incident): string {
 /** Words the title of an incident that has neither a boot nor a fencing. */
 function titleFromLead(incident: Incident): string {
   const { lead, events } = incident;
-  const { node = 'the cluster', vmid, guestName, lines } = lead;
+  const { node = 'the cluster', vmid, guestName } = lead;
   if (lead.source === 'log') return `The cluster log shows a problem on ${node}`;
   const guest = vmid === undefined ? undefined : `guest ${labelInSentence({ vmid, name: guestName })}`;
-  if (events.some((event) => event.lines?.fault !== undefined))
+  if (events.some((event) => linesOf(event)?.fault !== undefined))
     return `${node} logged ${causeName(incident)}${guest === undefined ? '' : `, for ${guest}`}`;
-  const outage = events.find((event) => event.vmid === vmid && event.outage !== undefined)?.outage;
+  const outage = events.filter((event) => event.kind === 'outage').find((event) => event.vmid === vmid)?.outage;
   if (guest !== undefined && outage !== undefined) return `${capitalise(guest)} ${OUTAGE_VERBS[outage]}`;
   const crash = findCephDaemonCrash(incident);
   if (crash !== undefined) return crash.title;
   const problemWords = incident.level === 'error' ? 'a problem with' : 'a warning about';
-  if (lines !== undefined) return `${node} logged ${problemWords} ${guest ?? nameAffectedPart(incident, lines)}`;
+  if (lead.kind === 'journal') return `${node} logged ${problemWords} ${guest ?? nameAffectedPart(lead)}`;
   return `${capitalise(causeName(incident))} ${guest === undefined ? `on ${node}` : `for ${guest}`}`;
 }
 
 /** Names the storage, systemd unit, device, OSD or program that the lines are about. */
-function nameAffectedPart({ lead }: Incident, { family, program, names, example = '' }: LineGroup): string {
-  const [storage] = lead.storages ?? [];
+function nameAffectedPart({ lines: { family, program, names, example = '' }, storages = [] }: JournalEvent): string {
+  const [storage] = storages;
   if (storage !== undefined) return `storage ${storage.storage}`;
   if (family === 'systemd') return SYSTEMD_UNIT.exec(example)?.[0] ?? program;
   if (program === 'kernel') return names[0] ?? 'the kernel';
@@ -96,28 +100,29 @@ function nameAffectedPart({ lead }: Incident, { family, program, names, example 
 /** Says why the incident happened, without repeating its title. */
 export function incidentReason(incident: Incident): string {
   const { lead, boot, events } = incident;
-  const fencing = events.find((event) => event.fencing !== undefined);
+  const fencing = findFencing(events);
   if (fencing !== undefined) return [fencing.what, ...loggedBefore(lead)].join('; ');
   if (boot !== undefined) return incidentText(incident);
   return lead.reason ?? lead.what;
 }
 
-function loggedBefore({ lines }: TimelineEvent): readonly string[] {
-  return lines === undefined ? [] : [`it had logged ${shortenError(groupText(lines), CAUSE_CHARS)}`];
+function loggedBefore(lead: TimelineEvent): readonly string[] {
+  return lead.kind === 'journal' ? [`it had logged ${shortenError(groupText(lead.lines), CAUSE_CHARS)}`] : [];
 }
 
 /** Tells an incident's events apart in a few words: by their fault, their program, or what their task did. */
-export function eventKindName({ lines, name, source }: TimelineEvent): string | undefined {
-  return faultTypeOf(lines)?.name ?? lines?.program ?? name ?? SOURCE_NAMES[source];
+export function eventKindName(event: TimelineEvent): string | undefined {
+  if (event.kind === 'journal') return faultTypeOf(event.lines)?.name ?? event.lines.program;
+  return event.name ?? SOURCE_NAMES[event.source];
 }
 
 export function guestsIn(events: readonly TimelineEvent[]): readonly number[] {
-  return unique(events.flatMap(({ vmid, lines }) => lines?.vmids ?? vmid ?? []));
+  return unique(events.flatMap((event) => linesOf(event)?.vmids ?? event.vmid ?? []));
 }
 
 /** Lists the devices, units and addresses named in those journal lines that aren't about a guest. */
 export function devicesIn(events: readonly TimelineEvent[]): readonly string[] {
-  const nodeLines = events.flatMap(({ lines }) => (lines === undefined || lines.vmids.length > 0 ? [] : [lines]));
+  const nodeLines = events.flatMap((event) => linesOf(event) ?? []).filter(({ vmids }) => vmids.length === 0);
   const names = nodeLines.flatMap(({ names, alike: namesInSimilarLines, family, example = '' }) => {
     const unit = family === 'systemd' ? SYSTEMD_UNIT.exec(example)?.[0] : undefined;
     return unit === undefined ? [...names, ...namesInSimilarLines] : [unit, ...namesInSimilarLines];

@@ -3,8 +3,9 @@ import { digestOfRows, ordinaryDays, type Row, repeated } from '../../../test/su
 import { summaryOf } from '../../answer/summary.ts';
 import { NO_GAPS } from '../../api/reading.ts';
 import { foldNodes, isEchoOfTask } from '../../models/incidents/echoes.ts';
-import { incidentsIn, leadOf as leadAmong } from '../../models/incidents/incidents.ts';
+import { incidentsIn } from '../../models/incidents/incidents.ts';
 import { mergeEvents } from '../../models/incidents/timeline.ts';
+import { leadOf as leadAmong } from '../../models/incidents/worst-incident.ts';
 import { parseTasks } from '../../pve/tasks/read-tasks.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { chronicLines, journalEvents, narrowDigestToGuest } from './journal-events.ts';
@@ -137,7 +138,15 @@ const SECTORS = repeated(6, 9_500, 1_800, () => 'smartd[5]: Device: /dev/sdq [SA
 test("a disk's bad sectors lead only if nothing has failed", () => {
   const logged = journalEvents(digestOn('a', ...SECTORS), ALWAYS);
   const time = (logged[0]?.time ?? 0) + HOUR;
-  const failure = { time, source: 'task', level: 'error', node: 'a', vmid: 140, what: 'qmstart 140 failed' } as const;
+  const failure = {
+    kind: 'run',
+    time,
+    source: 'task',
+    level: 'error',
+    node: 'a',
+    vmid: 140,
+    what: 'qmstart 140 failed',
+  } as const;
   expect([leadOf([...logged, failure]), leadOf(logged)?.lines?.fault]).toEqual([failure, 'bad-sectors']);
 });
 

@@ -10,7 +10,7 @@ import { beginAlike, complaintsIn, groupText, problemLinesIn } from '../../logs/
 import { FAULTS } from '../../logs/faults.ts';
 import { canEndNode } from '../../logs/incidents.ts';
 import { journalShapeOf } from '../../logs/line-shape.ts';
-import type { TimelineEvent } from '../../models/incidents/timeline.ts';
+import type { JournalEvent } from '../../models/incidents/timeline.ts';
 import { type GuestPast, guestJournalIn } from '../../models/related-lines/guest-journal.ts';
 import { type LoggedGuest, linesAboutGuest } from '../../models/related-lines/guest-lines.ts';
 import { isOfUnknownVm } from '../../models/related-lines/node-lines.ts';
@@ -51,7 +51,7 @@ export interface FocusedDigest extends NodeDigest {
 }
 
 /** Returns an event for each unusual group, and for the last lines before each crash. */
-export function journalEvents(digest: FocusedDigest, span: Period): readonly TimelineEvent[] {
+export function journalEvents(digest: FocusedDigest, span: Period): readonly JournalEvent[] {
   const unusualGroups = digest.unusual.filter(({ level }, place) => level !== 'info' || place < MAX_GROUPS);
   const unusualEvents = unusualGroups.map((lines, place) => toEvent(lines, place, digest, span));
 
@@ -66,9 +66,10 @@ export function journalEvents(digest: FocusedDigest, span: Period): readonly Tim
 }
 
 /** @param place the group's rank among those of its node: 0 is the most significant */
-function toEvent(lines: LineGroup, place: number, digest: FocusedDigest, span: Period): TimelineEvent {
+function toEvent(lines: LineGroup, place: number, digest: FocusedDigest, span: Period): JournalEvent {
   const isHarmlessClientRequest = lines.isProvoked && complaintsIn([lines]).length === 0;
   return {
+    kind: 'journal',
     // The lines before a crash can predate the period in which the node booted again.
     time: Math.max(lines.first, span.from),
     source: lines.program === 'kernel' ? 'kernel' : 'journal',

@@ -69,6 +69,7 @@ function toEvent({ entry, lastTime, count }: RepeatedEntry): TimelineEvent {
   const user = entry.user === undefined ? '' : ` (${entry.user})`;
   const repeats = count === 1 ? '' : ` (${count} times in ${formatDuration(lastTime - entry.time)})`;
   return {
+    kind: 'other',
     time: entry.time,
     source: 'log',
     level,

@@ -19,6 +19,7 @@ export function deathEvents(deaths: readonly Death[]): readonly TimelineEvent[] 
     const currentState = guest.status === 'stopped' ? '; it is stopped now' : '';
     const reason = `no task stopped it: it was shut down from inside, crashed or was killed${currentState}`;
     return {
+      kind: 'outage',
       time,
       source: 'guest',
       level,
@@ -50,6 +51,7 @@ export function hangEvent(
   const when = lastActiveAt === undefined ? "it isn't known since when" : `it was last active at ${isoMinute(lastActiveAt)}`;
   const reason = [finding.evidence, ...usage, when].join('; ');
   return {
+    kind: 'outage',
     time: Math.max(lastActiveAt ?? Math.floor(inventory.readAt), span.from),
     source: 'guest',
     level: severity === 'critical' ? 'error' : 'warning',

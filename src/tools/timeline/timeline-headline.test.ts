@@ -4,13 +4,21 @@ import { gapsWith } from '../../../test/support/summed.ts';
 import { summaryOf } from '../../answer/summary.ts';
 import { capGaps } from '../../api/make-gaps.ts';
 import { type Gaps, NO_GAPS } from '../../api/reading.ts';
-import { fencingEvent } from '../../models/incidents/fencing-events.ts';
 import { incidentsIn } from '../../models/incidents/incidents.ts';
 import type { TimelineEvent } from '../../models/incidents/timeline.ts';
+import { fencingEvent } from './ha-events.ts';
 import { leadingIncidents, timelineLines } from './timeline-headline.ts';
 
 const SPAN = { from: 0, to: 100_000 };
-const ROUTINE: TimelineEvent = { time: 5, source: 'task', level: 'info', node: 'n1', vmid: undefined, what: 'backup ran' };
+const ROUTINE: TimelineEvent = {
+  kind: 'run',
+  time: 5,
+  source: 'task',
+  level: 'info',
+  node: 'n1',
+  vmid: undefined,
+  what: 'backup ran',
+};
 
 test('an empty timeline is an all-clear only if the journal and everything else was read', () => {
   const isClear = (gaps: Gaps, hasJournal: boolean) =>
@@ -41,7 +49,9 @@ test('a fencing leads the text and the page', () => {
 test("lines that aren't quoted count as no errors only if their priority says so", () => {
   function headlineOf(priority: number | undefined): string {
     const [lines] = digestOfRows(repeated(200, 900, 1, () => 'shipper[9]: failed to send')).unusual;
-    const events: TimelineEvent[] = [{ ...ROUTINE, source: 'journal', level: 'warning', lines: lines && { ...lines, priority } }];
+    const events: TimelineEvent[] = [
+      { ...ROUTINE, kind: 'journal', source: 'journal', level: 'warning', lines: lines && { ...lines, priority } },
+    ];
     return timelineLines(events, SPAN, { incidents: incidentsIn(events), gaps: NO_GAPS, hasJournal: true }).headline;
   }
   expect([6, 3, undefined].map((priority) => headlineOf(priority).startsWith('No errors'))).toEqual([true, false, false]);
@@ -49,10 +59,10 @@ test("lines that aren't quoted count as no errors only if their priority says so
 
 test("a node's crash counts among its guest's own incidents, unlike its other errors", () => {
   const events: TimelineEvent[] = [
-    { ...ROUTINE, time: 1_000, level: 'error', previousEnd: 'abrupt' },
+    { ...ROUTINE, kind: 'boot', time: 1_000, level: 'error', previousEnd: 'abrupt' },
     { ...ROUTINE, time: 40_000, level: 'error', vmid: 100 },
     { ...ROUTINE, time: 80_000, level: 'error' },
-    { ...ROUTINE, time: 120_000, vmid: 100, outage: 'down' },
+    { ...ROUTINE, kind: 'outage', time: 120_000, vmid: 100, outage: 'down' },
   ];
   const times = leadingIncidents(incidentsIn(events), 100).map(({ lead }) => lead.time);
   expect(new Set(times)).toEqual(new Set([1_000, 40_000]));

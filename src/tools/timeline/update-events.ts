@@ -29,7 +29,8 @@ export function updateEvent({ node, start, state, error, user, changes }: AptRun
   const amount = `${counted(changes.length, 'change')}${state === 'done' ? '' : ' planned'}`;
   const changeTexts = changes.toSorted((a, b) => rankOf(a) - rankOf(b)).map(changeText);
   const list = changeTexts.length === 0 ? '' : `, ${amount}: ${shortList(changeTexts, MAX_NAMED_PACKAGES)}`;
-  return { time: start, source: 'update', level, node, vmid: undefined, name, reason: error, what: `${outcome}${actor}${list}` };
+  const what = `${outcome}${actor}${list}`;
+  return { kind: 'other', time: start, source: 'update', level, node, vmid: undefined, name, reason: error, what };
 }
 
 /** Ranks a package change. The lower the rank, the likelier it is to explain a problem that came with the update. */
