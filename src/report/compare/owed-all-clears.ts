@@ -63,11 +63,11 @@ export function settleAllClears(
     statusOf,
     heldBack,
     foundAgain: new Map(pairFindings(runs.owedBefore, runs.now.findings, 'same', runs.keyOf).inBothRuns),
-    currentKeys: new Map(runs.inBothRuns.map(([old, finding]) => [keyOf(old, runs), keyOf(finding, runs)])),
+    currentKeys: new Map(runs.inBothRuns.map(([old, finding]) => [runs.keyOf(old), runs.keyOf(finding)])),
   };
   const owed = [...listNewlyOwed(carried, today)];
   const notEnded = [...runs.now.findings.filter(isAlarm), ...carried, ...owed];
-  const notEndedKeys = new Set(notEnded.map((finding) => keyOf(finding, runs)));
+  const notEndedKeys = new Set(notEnded.map((finding) => runs.keyOf(finding)));
   const ended: CarriedFinding[] = [];
   const improvements: FindingChange[] = [];
 
@@ -80,7 +80,7 @@ export function settleAllClears(
     if (outcome.kind === 'better') improvements.push({ kind: 'better', finding: outcome.finding, was: old.severity });
     if (outcome.kind === 'still owed') {
       owed.push(outcome.alarm);
-      notEndedKeys.add(keyOf(outcome.alarm, runs));
+      notEndedKeys.add(runs.keyOf(outcome.alarm));
     }
   }
   const allClears = classifyGoneFindings({ ...runs, gone: ended }, (old) => statusOfOwed(old, statusOf));
@@ -90,8 +90,8 @@ export function settleAllClears(
 /** Returns the alarms that go today without an all-clear, and that the next report would otherwise not know of. */
 function listNewlyOwed(carried: readonly CarriedFinding[], today: Today): readonly OwedAllClear[] {
   const { runs, statusOf } = today;
-  const carriedKeys = new Set(carried.map((old) => keyOf(old, runs)));
-  const notCarried = runs.gone.filter((old) => needsAllClear(old, runs) && !carriedKeys.has(keyOf(old, runs)));
+  const carriedKeys = new Set(carried.map((old) => runs.keyOf(old)));
+  const notCarried = runs.gone.filter((old) => needsAllClear(old, runs) && !carriedKeys.has(runs.keyOf(old)));
   return notCarried.filter((old) => !hasEnded(statusOf(old))).map((old) => toOwed(old, today));
 }
 
@@ -116,7 +116,7 @@ function decideOutcome(old: OwedAllClear, notEndedKeys: ReadonlySet<string>, tod
 function toOwed(old: OwedAllClear, { runs, statusOf }: Today): OwedAllClear {
   const { state, why, successor } = statusOf(old);
   const heldFor = old.heldFor ?? (state === 'open' ? why : undefined);
-  return { ...old, recurrence: undefined, successor: successor && keyOf(successor, runs), heldFor };
+  return { ...old, recurrence: undefined, successor: successor && runs.keyOf(successor), heldFor };
 }
 
 /** Corrects today's status by what was known on the day that the alarm went. */
@@ -131,10 +131,6 @@ function statusOfOwed(old: OwedAllClear, statusOf: StatusLookup): FindingStatus 
 
 function hasEnded({ state }: FindingStatus): boolean {
   return state === 'resolved' || state === 'no longer listed';
-}
-
-function keyOf({ check, on, fault }: SavedFinding, runs: PairedRuns): string {
-  return runs.keyOf(check, on, fault);
 }
 
 /**

@@ -35,7 +35,7 @@ export interface Pairing {
 export type EarlierRelease = 'same' | 'other' | 'unrecorded';
 
 /** Equal for two findings that are the same. */
-export type KeyOf = (check: string, name: string, fault: string | undefined) => string;
+export type KeyOf = (finding: Pick<SavedFinding, 'check' | 'on' | 'fault'>) => string;
 
 export function pairFindings(
   before: readonly CarriedFinding[],
@@ -45,7 +45,7 @@ export function pairFindings(
 ): Pairing {
   const earlierByKey = worstOfEach(before, keyOf);
   const todaysByKey = worstOfEach(now, keyOf);
-  const unmatched = [...earlierByKey.values()].filter((old) => !todaysByKey.has(keyOf(old.check, old.on, old.fault)));
+  const unmatched = [...earlierByKey.values()].filter((old) => !todaysByKey.has(keyOf(old)));
   const findRenamed = createRenameLookup(unmatched, release, keyOf);
   const findMoved = createMoveLookup(before);
   const inBothRuns: (readonly [CarriedFinding, CurrentFinding])[] = [];
@@ -75,7 +75,7 @@ function createMoveLookup(before: readonly CarriedFinding[]): (finding: CurrentF
 function worstOfEach<F extends SavedFinding>(findings: readonly F[], keyOf: KeyOf): ReadonlyMap<string, F> {
   const worst = new Map<string, F>();
   for (const finding of findings) {
-    const key = keyOf(finding.check, finding.on, finding.fault);
+    const key = keyOf(finding);
     const other = worst.get(key);
     if (other === undefined || outranks(finding, other)) worst.set(key, finding);
   }
@@ -110,7 +110,7 @@ function createRenameLookup(
   const indexBy = (nameOf: (old: CarriedFinding) => string | undefined): Index =>
     groupBy(unmatched, (old) => {
       const name = nameOf(old);
-      return name === undefined ? undefined : keyOf(old.check, name, old.fault);
+      return name === undefined ? undefined : keyOf({ check: old.check, on: name, fault: old.fault });
     });
   const byName = indexBy(({ on }) => on);
   const byNameWithoutNode = indexBy(nameWithoutNode);
@@ -121,7 +121,9 @@ function createRenameLookup(
     const { check, on, fault, formerNames = [], formerCheck, device, vmid } = finding;
     const faults = possibleEarlierFaults(finding, release);
     const lookUp = (index: Index, name: string | undefined): readonly CarriedFinding[] =>
-      name === undefined ? [] : faults.flatMap((earlierFault) => index.get(keyOf(check, name, earlierFault)) ?? []);
+      name === undefined
+        ? []
+        : faults.flatMap((earlierFault) => index.get(keyOf({ check, on: name, fault: earlierFault })) ?? []);
     const candidates = [
       // Only the fault has changed.
       ...lookUp(byName, on),
@@ -131,7 +133,7 @@ function createRenameLookup(
       // `nas` has become `pve1/nas`.
       ...lookUp(byName, nameWithoutNode(finding)),
       // Another check reported the same problem.
-      ...(formerCheck === undefined ? [] : (byName.get(keyOf(formerCheck, on, fault)) ?? [])),
+      ...(formerCheck === undefined ? [] : (byName.get(keyOf({ check: formerCheck, on, fault })) ?? [])),
       // `pve1/nas` has become `nas`.
       ...lookUp(byNameWithoutNode, on),
       // `/dev/sda` has become `/dev/sdb`.
