@@ -6,10 +6,12 @@
 
 import type { CurrentFinding, SavedFinding } from '../../findings/health-run.ts';
 import type { CarriedFinding } from '../runs.ts';
+import { wasNeverAnnounced } from './announced.ts';
 import type { FindingChange } from './classify-changes.ts';
+import { isEvent } from './finding-kinds.ts';
 import type { StatusLookup } from './finding-status.ts';
 import { createHoldDecider, type EarlierFindings, type Hold } from './hold-back.ts';
-import { isEvent, type PairedRuns, wasNeverAnnounced } from './paired-runs.ts';
+import type { PairedRuns } from './paired-runs.ts';
 
 interface History {
   readonly runs: PairedRuns;

@@ -8,7 +8,7 @@
 import { CHECK } from '../../findings/check-ids.ts';
 import type { BackupCount, CurrentFinding, SavedFinding } from '../../findings/health-run.ts';
 import type { CurrentRun, SavedRun } from '../runs.ts';
-import { wasAnnouncedAsAlarm } from './paired-runs.ts';
+import { wasAnnouncedAsAlarm } from './announced.ts';
 
 interface Handover {
   /** The earlier run, without what it had of today's findings of other clusters and never announced. */

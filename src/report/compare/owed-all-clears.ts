@@ -16,11 +16,13 @@
 
 import type { CurrentFinding, SavedFinding } from '../../findings/health-run.ts';
 import type { CarriedFinding, OwedAllClear } from '../runs.ts';
+import { wasAnnouncedAsAlarm } from './announced.ts';
 import { MAX_CARRIED } from './carry-findings.ts';
 import { classifyGoneFindings, type FindingChange } from './classify-changes.ts';
+import { isEvent } from './finding-kinds.ts';
 import { type FindingStatus, NO_LONGER_LISTED, RESOLVED, type StatusLookup } from './finding-status.ts';
 import { pairFindings } from './pair-findings.ts';
-import { isEvent, type PairedRuns, wasAnnouncedAsAlarm } from './paired-runs.ts';
+import type { PairedRuns } from './paired-runs.ts';
 
 export interface Settlement {
   /** The all-clears that are due today. */

@@ -6,8 +6,10 @@
 import type { CurrentFinding } from '../../findings/health-run.ts';
 import { hasPassed } from '../../util/time/has-passed.ts';
 import type { CurrentRun, SavedRun } from '../runs.ts';
+import { wasPostponed } from './announced.ts';
 import type { FindingChange } from './classify-changes.ts';
-import { isOpenCritical, type PairedRuns, wasPostponed } from './paired-runs.ts';
+import { isOpenCritical } from './finding-kinds.ts';
+import type { PairedRuns } from './paired-runs.ts';
 
 type Ages = ReadonlyMap<CurrentFinding, number>;
 

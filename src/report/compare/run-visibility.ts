@@ -33,12 +33,11 @@ export interface Visibility {
   wouldFind(finding: CarriedFinding, node: string | undefined): boolean;
 }
 
-/** @param alsoLacking privileges to count as missing, besides those that this run was denied */
-export function visibilityOf(run: SavedRun, alsoLacking: readonly string[] = []): Visibility {
+export function visibilityOf(run: SavedRun): Visibility {
   const checksRun = new Set(run.checksRun);
   const placesWithBackups = new Set(run.backups?.map(({ place }) => place));
   const gaps = new Map(run.mainDataGaps.map((gap) => [gap.check, gap]));
-  const missingPrivileges = [...new Set([...(run.missingPrivileges ?? []).map(requirementText), ...alsoLacking])];
+  const missingPrivileges = [...new Set(run.missingPrivileges?.map(requirementText))];
   const restrictionsByCheck = new Map(
     run.mainDataGaps.map(({ check, reasons }) => [check, [...reasons.map(identifyReason), ...missingPrivileges]]),
   );

@@ -14,7 +14,8 @@
 import { CHECK } from '../../findings/check-ids.ts';
 import { type CurrentFinding, objectKey, type SavedFinding } from '../../findings/health-run.ts';
 import type { CarriedFinding, SavedRun } from '../runs.ts';
-import { type PairedRuns, wasNeverAnnounced } from './paired-runs.ts';
+import { wasNeverAnnounced } from './announced.ts';
+import type { PairedRuns } from './paired-runs.ts';
 import { visibilityOf } from './run-visibility.ts';
 
 /** The checks that report both "nearly full" and "full". */
