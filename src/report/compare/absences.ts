@@ -24,6 +24,6 @@ export function listKnownAbsences({ announcedKeys = [], findings }: SavedRun): r
 }
 
 /** An offline node is graded `info` only if it has no guests, and its vote never counts. */
-export function isHarmlessAbsence({ check, severity }: SavedFinding): boolean {
+function isHarmlessAbsence({ check, severity }: SavedFinding): boolean {
   return check === CHECK.nodeOffline && severity === 'info';
 }

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { knownChecks } from '../../health/all-checks.ts';
-import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
-import { toHtml } from '../../view/tree.ts';
-import { parseSavedFindings, savedFindingsTag } from '../saved/saved-findings.ts';
-import { findNews, hasBadNews, hasNews } from './news.ts';
+import { knownChecks } from '../../../health/all-checks.ts';
+import { DAY, HOUR, MINUTE } from '../../../util/time/durations.ts';
+import { toHtml } from '../../../view/tree.ts';
+import { parseSavedFindings, savedFindingsTag } from '../../saved/saved-findings.ts';
+import { findNews, hasBadNews, hasNews } from '../news.ts';
 
 const finding = (check, severity, more = {}) => ({ check: `PVE-${check}`, on: 'x', label: 'x', what: check, severity, ...more });
 const FAILING = finding('B14', 'warning', { fault: '100' });
