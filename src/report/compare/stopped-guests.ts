@@ -4,10 +4,9 @@
  * `guestsOff`, which the next report compares with its own.
  */
 
-import type { CheckInfo } from '../../findings/check.ts';
 import { CHECK } from '../../findings/check-ids.ts';
 import { objectKey, type SavedFinding } from '../../findings/health-run.ts';
-import type { CurrentRun } from '../runs.ts';
+import type { PairedRuns } from './paired-runs.ts';
 
 /** The checks about a storage, a job or a link whose severity depends on the running guests that use it. */
 const GRADED_BY_RUNNING_GUESTS: ReadonlySet<string> = new Set([
@@ -21,25 +20,17 @@ const GRADED_BY_RUNNING_GUESTS: ReadonlySet<string> = new Set([
   CHECK.bridgePortDown,
 ]);
 
-/**
- * Returns a test of whether an earlier finding is still there, and may be milder only because guests were stopped since.
- *
- * @param objectsWithFinding the `objectKey` (check and object) of each of today's findings
- */
-export function createStoppedGuestsTest(
-  today: CurrentRun,
-  objectsWithFinding: ReadonlySet<string>,
-  checks: ReadonlyMap<string, CheckInfo>,
-): (old: SavedFinding) => boolean {
-  const stoppedGuests = new Set(today.stoppedGuests);
-  const todaysFaults = new Set(today.findings.map(faultKey));
+/** Returns a test of whether an earlier finding is still there, and may be milder only because guests were stopped since. */
+export function createStoppedGuestsTest({ now, objectsWithFinding, checkById }: PairedRuns): (old: SavedFinding) => boolean {
+  const stoppedGuests = new Set(now.stoppedGuests);
+  const todaysFaults = new Set(now.findings.map(faultKey));
   return (old) => {
     const areMoreGuestsOff = countStoppedGuests(old, stoppedGuests) > (old.guestsOff ?? 0);
     if (!areMoreGuestsOff) return false;
     const isAboutGuest = old.vmid !== undefined;
     if (!isAboutGuest) return GRADED_BY_RUNNING_GUESTS.has(old.check) && objectsWithFinding.has(objectKey(old));
     // Stopping a guest is a real fix if it clashed with something else, as with a duplicate IP address.
-    const isFixedByStopping = checks.get(old.check)?.atBoot === 'clashes';
+    const isFixedByStopping = checkById.get(old.check)?.atBoot === 'clashes';
     return todaysFaults.has(faultKey(old)) && !isFixedByStopping;
   };
 }

@@ -52,7 +52,7 @@ export function trackReturns(runs: PairedRuns, earlierFindings: ReadonlyMap<Curr
 function trackWarning(
   finding: CurrentFinding,
   old: SavedFinding | undefined,
-  endedKeys: Set<string>,
+  endedKeys: ReadonlySet<string>,
   runs: PairedRuns,
 ): Tracking {
   const now = runs.now.asOf;
