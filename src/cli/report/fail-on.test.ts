@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { unreadKey } from '../../report/compare/lasting-gaps.ts';
+import { blindSpotKey } from '../../report/compare/blind-spots/names.ts';
 import { judgeReport } from './fail-on.ts';
 
 const codeOf = (run, failOn, isBlind = false) =>
@@ -11,7 +11,7 @@ it.each([
   ['explained', 0],
 ])('a gap whose explanation is %s gives --fail-on warning the code %i', (explanation, code) => {
   const finding = { on: 'pve1', fault: 'disks', label: 'pve1' };
-  expect(codeOf({ blindSpots: [{ finding, explanation }], unreadSince: [{ key: unreadKey(finding) }] }, 'warning')).toBe(code);
+  expect(codeOf({ blindSpots: [{ finding, explanation }], unreadSince: [{ key: blindSpotKey(finding) }] }, 'warning')).toBe(code);
 });
 
 it('a token that sees nothing fails --fail-on new only if that is news', () => {

@@ -4,7 +4,8 @@ import { shortList } from '../../answer/units.ts';
 import { acceptCommand } from '../../findings/accept-text.ts';
 import { shortId } from '../../findings/check.ts';
 import { unreadCheck } from '../../health/run/unread-check.ts';
-import { listUnexplainedGaps, unreadNames } from '../../report/compare/lasting-gaps.ts';
+import { listUnexplainedBlindSpots } from '../../report/compare/blind-spots/blind-spots.ts';
+import { nameBlindSpots } from '../../report/compare/blind-spots/names.ts';
 import { hasAlarm } from '../../report/compare/news.ts';
 import type { Report } from '../../report/make-report.ts';
 import { clusterCommand } from '../../util/words/own-command.ts';
@@ -32,9 +33,9 @@ function describeBlindness({ isBlind, news }: Report, failOn: FailOn, cluster: s
   if (failOn !== 'critical' && failOn !== 'warning') return undefined;
   if (isBlind) return `the token can't see anything; ${clusterCommand('check')} shows how to grant it access`;
   if (failOn === 'critical') return undefined;
-  const unread = listUnexplainedGaps(news.saved);
+  const unread = listUnexplainedBlindSpots(news.saved);
   const accept = acceptCommand(`${shortId(unreadCheck)} --reason WHY`, cluster);
-  if (unread.length > 0) return `couldn't read ${unreadNames(unread)}; if it is meant to stay so, run ${accept}`;
+  if (unread.length > 0) return `couldn't read ${nameBlindSpots(unread)}; if it is meant to stay so, run ${accept}`;
   // These losses never become a finding, such as that of the journal or of one pool, so they fail only the run that sees them.
   const lostPrivileges = news.comparison?.lostPrivileges ?? [];
   return lostPrivileges.length === 0 ? undefined : `the token has lost ${shortList(lostPrivileges)}`;

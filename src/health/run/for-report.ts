@@ -22,7 +22,7 @@ import { type SortedGaps, separateExplainedGaps } from './explained-gaps.ts';
 import { collectFactValues } from './fact-values.ts';
 import { type InSight, inSightOf } from './in-sight.ts';
 import { loggedBackupsOf } from './logged-backups.ts';
-import { unreadCheck, unreadDataOf } from './unread-check.ts';
+import { currentBlindSpotsOf, unreadCheck } from './unread-check.ts';
 
 /** A health check whose checks have run. */
 export interface FinishedRun {
@@ -59,7 +59,7 @@ export function collectReportEvidence(finishedRun: FinishedRun): ReportEvidence 
   const isOtherClustersPlace = facts.clusterShare.data?.isOtherClustersPlace;
   return {
     gaps: separateExplainedGaps(checkGaps, [...findings, ...silenced], acceptedSpots, isOtherClustersPlace),
-    blindSpots: spots.flatMap((spot) => unreadDataOf({ ...spot, cluster }, options)),
+    blindSpots: spots.flatMap((spot) => currentBlindSpotsOf({ ...spot, cluster }, options)),
     resets: counterResetsOf(facts, context.now), // Of ZFS's error counters
     objectsSeen: inSightOf(facts, guests),
     factValues: collectFactValues(checksRun, { facts, guests }, context), // Which objects were measured

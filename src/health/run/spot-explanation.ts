@@ -12,13 +12,13 @@
 import type { Where } from '../../api/reading.ts';
 import type { CheckFinding } from '../../findings/check.ts';
 import { CHECK } from '../../findings/check-ids.ts';
-import type { LoggedBackups, UnreadData } from '../../findings/health-run.ts';
+import type { CurrentBlindSpot, LoggedBackups } from '../../findings/health-run.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { CheckGap } from '../engine/missing-data.ts';
 import { explainsGap, type PlacedGap } from './gap-causes.ts';
 import { type IdentifiedGap, vitalCategoryOf } from './spot-identity.ts';
 
-type Explanation = UnreadData['explanation'];
+type Explanation = CurrentBlindSpot['explanation'];
 
 /** What the health check has found. `logged` says on which storages task logs stand in for the list of backups. */
 export interface Verdict {

@@ -8,8 +8,8 @@ import { BACKLOG_KINDS, type BacklogKind, type Unreached } from '../../api/backl
 import { type CurrentFinding, type LoggedBackups, WHOLE_NODE } from '../../findings/health-run.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import { count } from '../../view/format.ts';
+import { nameBlindSpots } from '../compare/blind-spots/names.ts';
 import type { Comparison } from '../compare/compare-findings.ts';
-import { unreadNames } from '../compare/lasting-gaps.ts';
 import type { News } from '../compare/news.ts';
 
 const MAX_NAMED = 8;
@@ -26,7 +26,7 @@ export function describeLostVisibility(
   newlyUnread: readonly CurrentFinding[] = [],
 ): string | undefined {
   const exceptWholeNodes = newlyUnread.filter(({ fault }) => fault !== WHOLE_NODE);
-  const lostData = unreadNames(exceptWholeNodes, MAX_NAMED_GAPS);
+  const lostData = nameBlindSpots(exceptWholeNodes, MAX_NAMED_GAPS);
   const parts = [
     shortList(noLongerVisible, MAX_NAMED),
     lostPrivileges.length > 0 && `what needs ${shortList(lostPrivileges)}`,

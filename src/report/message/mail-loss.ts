@@ -7,9 +7,9 @@ import { grantAdvice } from '../../health/run/unread-check.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { clusterCommand } from '../../util/words/own-command.ts';
 import { checksText } from '../changes/news-remarks.ts';
+import { nameBlindSpots } from '../compare/blind-spots/names.ts';
 import type { Comparison } from '../compare/compare-findings.ts';
 import { hasLostVisibility } from '../compare/compare-visibility.ts';
-import { unreadNames } from '../compare/lasting-gaps.ts';
 import type { News } from '../compare/news.ts';
 import { adviceSteps, toDo } from './mail-advice.ts';
 import { capMailLines, type Item } from './mail-alarms.ts';
@@ -21,7 +21,7 @@ export function lossHeadline({ comparison, newlyUnread }: News): string | undefi
   if (comparison === undefined) return undefined;
   const { lostPrivileges, storagesNoLongerListed, unexplained } = comparison;
   if (lostPrivileges.length > 0) return `The token has lost ${shortList(lostPrivileges, 1)}`;
-  if (newlyUnread.length > 0) return unreadSentence(unreadNames(newlyUnread), 'lost');
+  if (newlyUnread.length > 0) return unreadSentence(nameBlindSpots(newlyUnread), 'lost');
   // Say only "some data", because one failed read is enough to put a node on this list.
   if (unexplained.places.length > 0) return unreadSentence(dataOn('some data', shortList(unexplained.places, 1)), 'lost');
   if (storagesNoLongerListed.length > 0) return 'Backups can no longer be listed, and are now judged by task logs';
