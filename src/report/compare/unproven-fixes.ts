@@ -18,7 +18,7 @@ export function isOnSilentNode({ node, vmid, accepted }: SavedFinding, { notRepo
   return node !== undefined && silentNodes.includes(node) && !isAboutGuest && accepted !== true;
 }
 
-/** Whether the finding is a state that the journal logs only once, such as a degraded RAID, and nothing shows that it has ended. */
+/** Whether the finding is a state that the journal logs only once, such as a degraded RAID, and nothing shows its end. */
 export function lacksLoggedEnd(old: SavedFinding, now: CurrentRun): boolean {
   return isLoggedState(old) && judgeStateCourse(old, now) !== 'ended';
 }

@@ -19,7 +19,7 @@ export function completeRun(saved: SavedRun, today: SavedRun): SavedRun {
   };
 }
 
-/** Assumes that the optional data which is hidden today was hidden from the saved run, and from the runs whose findings it kept. */
+/** Assumes that today's hidden optional data was hidden from the saved run too, and from the runs whose findings it kept. */
 function withTodaysHiddenData(saved: SavedRun, { hiddenOptionalData }: SavedRun): SavedRun {
   function addHiddenData<F extends CarriedFinding>(old: F): F {
     return { ...old, despite: [...old.despite, ...hiddenDataIds(old, hiddenOptionalData)] };

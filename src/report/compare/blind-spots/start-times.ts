@@ -36,7 +36,7 @@ export function startTimesToSave(
   timed: readonly TimedBlindSpot[],
   before: SavedRun | undefined,
   { blindSpots = [] }: CurrentRun,
-) {
+): SavedRun['unreadSince'] {
   // A start is saved with its node, so that it can be kept. The node's own silence (`WHOLE_NODE`) has none, and is never kept.
   const todays = timed.map(({ key, since, finding: { fault, node } }) => ({
     key,
