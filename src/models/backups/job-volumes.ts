@@ -1,12 +1,12 @@
 /**
  * Parses the volumes that Proxmox VE lists for a backup job. In the resulting `LeftOut`, `volumes` are those that the job leaves
- * out. The list has no sizes, so all of them count as `data`.
+ * out. The list has no mount paths, so all of them count as `data`.
  */
 
 import { boolOf, listOf, rawOf, rowsOf, textOf, vmidOf } from '../../api/lenient.ts';
 import { compareKeys } from '../../pve/guests/guest-disks.ts';
 import { cleanText } from '../../redact/plain-text.ts';
-import type { LeftOut } from './left-out.ts';
+import { type LeftOut, lossOf } from './left-out.ts';
 
 /** Returns the VMIDs with a mount point among a job's volumes, whose ids look like `101:mp0`. */
 export function guestsWithMounts(data: unknown): readonly number[] {
@@ -32,8 +32,7 @@ export function parseIncludedVolumes(data: unknown): ReadonlyMap<number, LeftOut
     const included = allVolumes
       .filter(({ key, isLeftOut }) => !isLeftOut && !/^(?:efidisk|tpmstate)/.test(key))
       .map(({ key, volume }) => ({ key, volume }));
-    const loss = included.length === 0 ? 'all' : 'some';
-    guests.set(vmid, { volumes, included, data: volumes, loss: volumes.length === 0 ? 'nothing' : loss });
+    guests.set(vmid, { volumes, included, data: volumes, loss: lossOf({ data: volumes }, included.length) });
   }
   return guests;
 }

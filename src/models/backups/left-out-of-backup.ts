@@ -9,7 +9,7 @@ import type { IncludedVolume } from '../../pve/backups/backup-log.ts';
 import { type Task, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import type { GuestRun } from './history/history.ts';
-import type { LeftOut } from './left-out.ts';
+import { type LeftOut, lossOf } from './left-out.ts';
 
 /**
  * Returns what one existing backup lacks, which can differ from what the next one will. A disk that was added this morning isn't
@@ -35,14 +35,12 @@ export function leftOutOfBackup(today: LeftOut, run: GuestRun | undefined, tasks
   const isUnchanged = addedSinceBackup.length === 0 && excludedSinceBackup.length === 0;
   if (isUnchanged) return today;
   const lackedData = [...today.data.filter((volume) => !excludedSinceBackup.includes(volume)), ...addedSinceBackup];
-  const lacksNothing = lackedData.length === 0 && today.bootDevice === undefined;
-  const extentOfLoss = loggedVolumes.length === 0 ? 'all' : 'some';
   return {
     ...today,
     volumes: [...today.volumes, ...addedSinceBackup],
     data: lackedData,
     dropped: excludedSinceBackup,
-    loss: lacksNothing ? 'nothing' : extentOfLoss,
+    loss: lossOf({ ...today, data: lackedData }, loggedVolumes.length),
   };
 }
 

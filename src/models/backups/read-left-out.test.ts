@@ -19,23 +19,6 @@ test.each([
   expect(judge({ backups: [backup(H)], leftOut }).state).toBe(state);
 });
 
-test.each([
-  ['a database', '/var/lib/mysql', [], 'some'],
-  ['scratch space', '/scratch', [], 'nothing'],
-  ['a database, but agents are spared', '/var/lib/mysql', ['agents'], 'nothing'],
-])('a small excluded disk holds %s', async (_, mountpoint, skip, loss) => {
-  const values = { agent: '1', scsi0: 'tank:vm-100-disk-0,size=64G', scsi1: 'tank:vm-100-disk-1,backup=0,size=8G' };
-  const call = stubCall((path) => {
-    if (path.endsWith('/pending')) return Object.entries(values).map(([key, value]) => ({ key, value }));
-    return path.endsWith('/get-fsinfo') ? { result: [{ mountpoint, 'total-bytes': 8e9 }] } : timeout;
-  });
-  Object.assign(call.session.health, { skip });
-  Object.assign(call.rights, { has: async () => true });
-  const inventory = parseInventory([{ type: 'node', node: 'pve1', status: 'online' }]);
-  const { data } = await readLeftOut(call, inventory, [guest()], [job()], []);
-  expect(data.get(100)?.loss).toBe(loss);
-});
-
 test('excluded volumes are grouped by guest, and invalid entries skipped', () => {
   const found = parseIncludedVolumes({
     children: [
@@ -74,10 +57,10 @@ test('rejects a response that is not a tree', () => {
 });
 
 test.each([
-  ['no volume', [], 2],
-  ['only an EFI disk', ['efidisk0'], 2],
-  ['a disk, if it is asked about alone', ['scsi0'], 1],
-])('a VM that boots from a stick is found although its job lists %s', async (_, keys, guestCount) => {
+  ['no volume', []],
+  ['only an EFI disk', ['efidisk0']],
+  ['a disk', ['scsi0']],
+])('a VM that boots from a stick is found although its job lists %s', async (_, keys) => {
   const children = keys.map((key) => ({ id: `100:${key}`, included: 1 }));
   const values = { boot: 'order=usb0', usb0: 'host=1-2' };
   const call = stubCall((path) =>
@@ -86,6 +69,6 @@ test.each([
       : { children: [{ id: 100, type: 'qemu', children }] },
   );
   const inventory = parseInventory([{ type: 'node', node: 'pve1', status: 'online' }]);
-  const { data: leftOut } = await readLeftOut(call, inventory, [guest(), guest({ vmid: 101 })].slice(0, guestCount), [job()], []);
+  const { data: leftOut } = await readLeftOut(call, inventory, [guest(), guest({ vmid: 101 })], [job()], []);
   expect(judge({ backups: [backup(H)], leftOut })).toMatchObject({ state: 'incomplete', leftOut: { bootDevice: 'usb0' } });
 });

@@ -1,29 +1,29 @@
 /**
- * Reads which volumes the guests' backups leave out, and whether those hold data.
+ * Reads which volumes the guests' backups leave out.
  *
- * Say that a job's list of volumes shows `100:scsi1` as not included. That list has no sizes, so VM 100's configuration is read
- * next. If scsi1 has 400 GiB, it counts as lost data. If it has only 4 GiB, it is taken for swap, unless the VM's agent reports a
- * path such as /var/lib/mysql on it.
+ * Say that a job's list of volumes shows `101:mp0` as not included. That list has neither sizes nor paths, so the container's
+ * configuration is read next. A VM's is read even if its job leaves nothing out, because no job lists a passed-through device.
  *
  * In the resulting `LeftOut`, `volumes` are all that backups leave out, `data` are those of them that matter, and `included` are
- * the ones that are saved. `loss` says how much of the guest's data a restore would lose.
+ * the ones that are saved. `loss` says what a restore would lose.
  */
 
+import { shortList } from '../../answer/units.ts';
 import { capFor } from '../../api/call.ts';
 import { eachGuest, fanOut } from '../../api/fan-out.ts';
-import { capGaps } from '../../api/make-gaps.ts';
-import { type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps, notCheckedGaps } from '../../api/make-gaps.ts';
+import { type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import type { ConfigScan } from '../../pve/guests/config-scan.ts';
 import { type Guest, type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
-import { readExcludedFileSystems } from '../storage-map/read-excluded-file-systems.ts';
 import type { BackupHistory } from './history/history.ts';
 import { guestsWithMounts, parseIncludedVolumes } from './job-volumes.ts';
 import { isScratchPath, type LeftOut, leftOutByConfig, NOTHING_LEFT_OUT } from './left-out.ts';
 import { readRunningConfig } from './read-creation-times.ts';
+import { readStorageDevices } from './read-storage-devices.ts';
 import { allJobsSkip, readNodePatterns, withSkippedVolumes } from './skipped-volumes.ts';
 
 /** Maximum number of jobs whose volumes are read in one call. */
@@ -68,21 +68,25 @@ export async function readLeftOut(
     byJobs.set(vmid, { ...NOTHING_LEFT_OUT, isUnread: true });
 
   // Then read the configurations, whose result replaces the jobs'.
-  const isOnlyGuest = guests.length === 1;
-  const guestsToRead = guests.filter(
-    (guest) => needsConfig(guest, byJobs.get(guest.vmid) ?? NOTHING_LEFT_OUT, { isOnlyGuest }) && isOnline(nodes, guest.node),
-  );
-  const configs = await eachGuest(call, guestsToRead.slice(0, capFor(call, MAX_CONFIGS)), readRunningConfig);
+  const onlineGuests = guests.filter(({ node }) => isOnline(nodes, node));
+  const guestsToRead = onlineGuests.filter(({ vmid }) => needsConfig(byJobs.get(vmid)));
+  // The other VMs in jobs can lack only what is on a device. They are read if all fit within the limit.
+  const otherVms = onlineGuests.filter((vm) => isSavedVm(vm, byJobs.get(vm.vmid)) && !needsConfig(byJobs.get(vm.vmid)));
+  const readsOtherVms = guestsToRead.length + otherVms.length <= MAX_CONFIGS;
+  const guestsWithinLimit = [...guestsToRead.slice(0, capFor(call, MAX_CONFIGS)), ...(readsOtherVms ? otherVms : [])];
+  const configs = await eachGuest(call, guestsWithinLimit, readRunningConfig);
   const guestsWithConfig = configs.results.map(({ item: guest, data: config }) => ({
     guest,
     config: withSkippedVolumes(config, guest, excludedPaths),
   }));
   const byConfigs = await readLeftOutByConfigs(call, guestsWithConfig, definitions);
   return withGaps(
-    new Map([...byJobs, ...byConfigs]),
+    new Map([...byJobs, ...byConfigs.data]),
     jobVolumes.gaps,
     configs.gaps,
     nodePatterns,
+    byConfigs,
+    uncheckedDeviceGaps(!readsOtherVms && otherVms.length > 0, `select at most ${MAX_CONFIGS} guests, as with node= or vmid=`),
     capGaps(
       guestsToRead.length > capFor(call, MAX_CONFIGS),
       'the other guests',
@@ -91,18 +95,19 @@ export async function readLeftOut(
   );
 }
 
-/** Whether the guest's configuration has to be read, given what the jobs say about its volumes. */
-function needsConfig(
-  { type }: Guest,
-  { volumes, included, isUnread }: LeftOut,
-  { isOnlyGuest }: { isOnlyGuest: boolean },
-): boolean {
-  if (isUnread === true || volumes.length > 0) return true;
-  // `included` is set only for a guest that a job has listed.
-  const isVmInJob = type === 'qemu' && included !== undefined;
-  // Only its configuration shows that a VM boots from a passed-through device. If there are several guests, that is checked only
-  // for the VMs without a saved disk.
-  return isVmInJob && (included.length === 0 || isOnlyGuest);
+/** Whether a guest's jobs leave something out, save no disk at all, or didn't say. */
+function needsConfig({ volumes, included, isUnread }: LeftOut = NOTHING_LEFT_OUT): boolean {
+  return isUnread === true || volumes.length > 0 || included?.length === 0;
+}
+
+/** `included` is set only for a guest that a job has listed. */
+function isSavedVm({ type, template }: Guest, leftOut: LeftOut | undefined): boolean {
+  return type === 'qemu' && !template && leftOut?.included !== undefined;
+}
+
+/** The guests keep their states, and the answer's last line says what those don't cover. */
+function uncheckedDeviceGaps(isUnchecked: boolean, why: string): Gaps {
+  return isUnchecked ? notCheckedGaps({ what: `disks on passed-through devices (${why})` }) : NO_GAPS;
 }
 
 /** Asks each job for its volumes, and merges the answers. */
@@ -144,24 +149,22 @@ export async function readRearrangedGuests(
   });
   const configs = await eachGuest(call, rearranged.slice(0, MAX_CONFIGS), readRunningConfig);
   const configured = configs.results.map(({ item, data }) => ({ guest: item, config: data }));
-  return withGaps(await readLeftOutByConfigs(call, configured, history.definitions), configs.gaps);
+  const byConfigs = await readLeftOutByConfigs(call, configured, history.definitions);
+  return withGaps(byConfigs.data, byConfigs, configs.gaps);
 }
 
-/**
- * Works out what backups leave out from the guests' configurations, by vmid. If a VM's excluded disk looks like swap, its agent
- * is asked whether it holds a database. An agent that doesn't answer isn't reported: the disk is then judged by its size.
- */
+/** Works out what backups leave out from the guests' configurations and their passed-through devices, by vmid. */
 export async function readLeftOutByConfigs(
   call: Call,
   guests: ConfigScan['configs'],
   definitions: readonly StorageDefinition[],
-): Promise<ReadonlyMap<number, LeftOut>> {
-  const guestsWithScratchDisks = guests.filter(({ guest, config }) => {
-    const { volumes: excluded, data: excludedWithData } = leftOutByConfig(guest, config, definitions);
-    return excludedWithData.length < excluded.length;
-  });
-  const { data: fileSystems } = await readExcludedFileSystems(call, guestsWithScratchDisks);
-  return new Map(
-    guests.map(({ guest, config }) => [guest.vmid, leftOutByConfig(guest, config, definitions, fileSystems.get(guest.vmid))]),
+): Promise<Reading<ReadonlyMap<number, LeftOut>>> {
+  const examined = await Promise.all(
+    guests.map(async ({ guest, config }) => ({ vmid: guest.vmid, config, ...(await readStorageDevices(call, guest, config)) })),
+  );
+  const unknown = examined.filter(({ areAllKnown }) => !areAllKnown).map(({ vmid }) => vmid);
+  return withGaps(
+    new Map(examined.map(({ vmid, config, keys }) => [vmid, leftOutByConfig(config, definitions, keys)])),
+    uncheckedDeviceGaps(unknown.length > 0, `the class of a PCI device of ${shortList(unknown)} couldn't be read`),
   );
 }

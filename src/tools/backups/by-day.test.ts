@@ -56,6 +56,6 @@ test('gives the most specific known reason', () => {
   expect(why({ copies: [backup(0)], flaws: ['newest backup is unusable'] })).toMatchInlineSnapshot(`"newest backup is unusable"`);
   expect(why({ age: 9 * DAY })).toMatchInlineSnapshot(`"no recent backup from job nightly; the last backup is 9 d old"`);
   const volumes = [{ key: 'scsi1', size: 2 ** 37 }];
-  const incomplete = guest([], { state: 'incomplete', leftOut: { volumes, data: volumes, loss: 'most' } });
+  const incomplete = guest([], { state: 'incomplete', leftOut: { volumes, data: volumes, loss: 'vital' } });
   expect(backupProblemReason(incomplete, 'fresh')).toMatchInlineSnapshot(`"its backups lack scsi1 (128 GiB)"`);
 });

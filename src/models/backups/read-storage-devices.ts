@@ -1,0 +1,45 @@
+/**
+ * Finds the disk controllers and NVMe drives that are passed through to VMs. No backup includes their disks, and no job lists them.
+ *
+ * Limit: a disk on USB isn't found, because listing a node's USB devices needs Sys.Modify. Nor is one behind a USB or
+ * Fibre Channel controller, whose PCI class doesn't say what is attached.
+ */
+
+import { attempt, attemptReading } from '../../api/attempt.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type ClaimedDevice, claimedDevices, hostAddressOf } from '../../pve/guests/claimed-devices.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { type PciDevice, pciDevicesAt, readPciDevices } from '../../pve/hardware/read-hardware.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
+import { type MappingEntry, readMappings } from '../../pve/nodes/read-mappings.ts';
+
+export interface StorageDevices {
+  /** The keys of the devices that hold disks, such as `hostpci0`. */
+  readonly keys: readonly string[];
+  /** False if the class of a device is unknown: its node's list or its mapping couldn't be read, or doesn't have it. */
+  readonly areAllKnown: boolean;
+}
+
+/** Source: GET /nodes/{node}/hardware/pci (Sys.Audit on /) and /cluster/mapping/pci, only for a VM with a PCI device. */
+export async function readStorageDevices(call: Call, { node }: Guest, config: GuestConfig): Promise<StorageDevices> {
+  const claims = claimedDevices(config).filter(({ key }) => key.startsWith('hostpci'));
+  if (claims.length === 0) return { keys: [], areAllKnown: true };
+  const usesMapping = claims.some(({ mapping }) => mapping !== undefined);
+  const [{ data: nodeDevices = [] }, mappings] = await Promise.all([
+    attempt({ node }, () => readPciDevices(call, node)),
+    usesMapping ? attemptReading(() => readMappings(call)) : undefined,
+  ]);
+  const entries = (mappings?.data ?? []).filter((entry) => entry.kind === 'pci' && entry.node === node);
+  const passed = claims.map((claim) => ({ key: claim.key, devices: devicesOf(claim, entries, nodeDevices) }));
+  return {
+    keys: passed.filter(({ devices }) => devices.some(({ kind }) => kind === 'storage')).map(({ key }) => key),
+    areAllKnown: passed.every(({ devices }) => devices.length > 0),
+  };
+}
+
+/** An address such as `01:00` stands for all functions of a card, and a mapping can have several cards on one node. */
+function devicesOf(claim: ClaimedDevice, entries: readonly MappingEntry[], devices: readonly PciDevice[]): readonly PciDevice[] {
+  const mapped = entries.filter(({ id }) => id === claim.mapping).flatMap(({ path }) => path ?? []);
+  const addresses = claim.mapping === undefined ? [hostAddressOf(claim)] : mapped;
+  return addresses.flatMap((address) => pciDevicesAt(address, devices).flat());
+}

@@ -1,0 +1,110 @@
+/** A guest is `covered` only if its backups hold all its storage. What they leave out on purpose raises no alarm. */
+
+import { describe, expect, test } from 'vitest';
+import { HomeLab } from '../../support/home-lab.ts';
+
+const JSON_FORM = { form: 'structured' };
+const PCI = '/nodes/{node}/hardware/pci';
+const CARDS = [
+  { id: '0000:01:00.0', class: '0x010700' },
+  { id: '0000:02:00.0', class: '0x010802' },
+  { id: '0000:03:00.0', class: '0x030000' },
+  { id: '0000:03:00.1', class: '0x040300' },
+];
+
+function labWith(config, guestCount = 2) {
+  const lab = new HomeLab();
+  lab.addGuest(100, { config });
+  for (let vmid = 101; vmid < 100 + guestCount; vmid += 1) lab.addGuest(vmid);
+  const volumesOf = ({ vmid, config: settings }) =>
+    Object.entries(settings)
+      .filter(([key]) => /^scsi\d/.test(key))
+      .map(([key, value]) => ({ id: `${vmid}:${key}`, included: Number(!value.includes('backup=0')) }));
+  lab.responses = {
+    [PCI]: CARDS,
+    '/cluster/mapping/pci': [
+      { id: 'hba', map: ['node=pve1,path=0000:01:00.0'] },
+      { id: 'gpu', map: ['node=pve2,path=0000:01:00.0', 'node=pve1,path=0000:03:00'] },
+    ],
+    '/cluster/backup/{id}/included_volumes': {
+      children: lab.guests.map((guest) => ({ id: guest.vmid, type: 'qemu', children: volumesOf(guest) })),
+    },
+  };
+  return lab;
+}
+
+async function coverageOf(lab, args) {
+  const { structured, sent } = await lab.ask('check_backup_coverage', args, JSON_FORM);
+  const unchecked = (structured.notes ?? []).filter((note) => note.includes('passed-through'));
+  return { ...structured, row: structured.guests.find(({ vmid }) => vmid === 100), unchecked, sent };
+}
+
+const SMALL_DISK = { scsi1: 'tank:vm-100-disk-1,backup=0,size=4G' };
+
+describe.each([
+  ['a small disk with backup=0', SMALL_DISK, 'scsi1'],
+  ['a controller', { hostpci0: '0000:01:00.0,pcie=1' }, 'hostpci0'],
+  ['an NVMe drive beside a graphics card', { hostpci0: '03:00', hostpci1: 'pcie=1,host=02:00' }, 'hostpci1'],
+  ['a mapped controller', { hostpci0: 'mapping=hba' }, 'hostpci0'],
+])('a VM with %s', (_, config, key) => {
+  test.each([{}, { vmid: 100 }])('is incomplete, asked with %j, and no agent is asked', async (args) => {
+    const { row, unchecked, sent } = await coverageOf(labWith(config), args);
+    expect(row).toMatchObject({ state: 'incomplete', excluded: [key] });
+    expect(unchecked).toEqual([]);
+    expect(sent.filter(({ path }) => path.includes('/agent/'))).toEqual([]);
+  });
+
+  test('has a fresh backup, and no alarm about it', async () => {
+    expect((await coverageOf(labWith(config), { vmid: 100 })).summary).toContain(`has a fresh backup, which leaves out ${key} (`);
+    const { structured } = await labWith(config).ask('check_health', { area: ['backups'] }, JSON_FORM);
+    expect(structured.counts).toMatchObject({ critical_findings: 0, warning_findings: 0 });
+  });
+});
+
+test("a VM whose boot disk is left out can't be restored in full", async () => {
+  const { summary } = await coverageOf(labWith({ ...SMALL_DISK, boot: 'order=scsi1' }), { vmid: 100 });
+  expect(summary).toContain("can't be restored in full");
+});
+
+test('get_guest names the device, which no finding does', async () => {
+  expect((await labWith({ hostpci0: '01:00' }).ask('get_guest', { vmid: 100 })).text).toMatch(/backups lack hostpci0/);
+});
+
+test.each([
+  ['a graphics card', { hostpci0: '03:00,x-vga=1' }],
+  ["a mapping whose address is a controller's only on another node", { hostpci0: 'mapping=gpu' }],
+  ['a USB stick', { usb0: 'host=10c4:ea60' }],
+])('a VM with %s is covered', async (_, config) => {
+  expect(await coverageOf(labWith(config), {})).toMatchObject({ row: { state: 'covered' }, unchecked: [] });
+});
+
+test("a node's devices are read once, and only for a VM that has one", async () => {
+  const readsOf = async (lab) => (await coverageOf(lab, {})).sent.filter(({ template }) => template === PCI).length;
+  const lab = labWith({ hostpci0: '01:00' });
+  lab.guests[1].config.hostpci0 = '02:00';
+  expect([await readsOf(lab), await readsOf(labWith({}))]).toEqual([1, 0]);
+});
+
+describe("where devices aren't examined, the state stays and one note says so:", () => {
+  const stays = { row: { state: 'covered' }, unchecked: { length: 1 } };
+
+  test.each([{}, { vmid: 100 }])('without a PCI list, asked with %j', async (args) => {
+    const lab = labWith({ hostpci0: '01:00' });
+    lab.fails = ({ template }) => (template === PCI ? { status: 500, reason: 'failed' } : undefined);
+    expect(await coverageOf(lab, args)).toMatchObject(stays);
+  });
+
+  test("with a mapping that the token can't see", async () => {
+    expect(await coverageOf(labWith({ hostpci0: 'mapping=other' }), {})).toMatchObject(stays);
+  });
+
+  test('with over 100 guests, whose configurations are then not read', async () => {
+    const over = await coverageOf(labWith({ hostpci0: '01:00' }, 101), {});
+    expect(over).toMatchObject(stays);
+    expect(over.sent.filter(({ path }) => path.endsWith('/pending'))).toEqual([]);
+    expect(await coverageOf(labWith({ hostpci0: '01:00' }, 100), {})).toMatchObject({
+      row: { state: 'incomplete' },
+      unchecked: [],
+    });
+  });
+});
