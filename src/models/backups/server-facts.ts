@@ -27,7 +27,8 @@ export function withServerFacts(
   const doubtful = new Set([...groupBy(copies, ({ storage }) => storage).values()].flatMap(findDoubtfulCopies));
   return copies.map((copy) => {
     if (doubtful.has(copy)) return { ...copy, isDoubtful: true };
-    if (copy.source === 'log' && listing?.seemEmpty?.has(copy.storage)) return { ...copy, mayBeGone: true, server: 'not-asked' };
+    if (copy.source === 'log' && listing?.seemEmpty?.has(copy.storage))
+      return { ...copy, mayBeGone: { sign: 'empty-datastore' }, server: 'not-asked' };
     // Neither a prune dry run nor a task's log shows a verification.
     const lacksVerification = copy.source === 'dry-run' || copy.source === 'log';
     const server = lacksVerification ? whyServerUnread(copy.storage, listing, definitions) : undefined;

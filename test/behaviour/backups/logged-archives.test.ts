@@ -3,7 +3,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { WouldHang } from '../../../src/pve/api/hang-gate.ts';
 import { HOUR } from '../../../src/util/time/durations.ts';
-import { BackupWorld } from '../../support/backup-world.ts';
+import { BackupWorld, responseOf } from '../../support/backup-world.ts';
 
 const NONE = 'no-usable-backup-found';
 let world: BackupWorld;
@@ -19,6 +19,60 @@ beforeEach(() => {
 const row = async (session?) => (await world.ask('check_backup_coverage', { vmid: 101 }, session)).guests[0];
 const state = async (session?) => (await row(session)).state;
 const newest = () => world.archivesOf(101)[0];
+
+describe('a logged archive of 21 GiB', () => {
+  const GIB = 2 ** 30;
+  const findings = async () => (await world.ask('check_health', { check: ['B10'] })).findings ?? [];
+
+  function backUp(ending) {
+    world.nights();
+    const { log } = world.tasks.find(({ node }) => node === 'n1');
+    const at = log.findIndex((line) => line.includes(newest().name));
+    log.splice(at, 1, log[at].replace(/'$/, `${ending}'`), 'INFO: archive file size: 21.00GB');
+  }
+
+  function setUse(disk) {
+    const withUse = (one) => (one.storage === 'nas' ? { ...one, disk, maxdisk: 500 * GIB } : one);
+    world.override = (path) => (path === '/cluster/resources' ? responseOf(world, path, {}).map(withUse) : undefined);
+  }
+
+  test.each([
+    ['.zst', 2 ** 21],
+    ['.zst', 10 * GIB],
+    ['', GIB],
+  ])('that ends in %j may be gone if its storage holds %d bytes', async (ending, used) => {
+    backUp(ending);
+    setUse(used);
+    expect(await state()).toBe('hidden');
+    expect(await findings()).toMatchObject([{ severity: 'warning', object: expect.stringContaining('101') }]);
+  });
+
+  test.each([
+    ['.zst', 11 * GIB, 'holds half of it'],
+    ['', 2 * GIB, 'may have compressed it'],
+    ['.zst', 0, 'reports no use'],
+  ])('that ends in %j covers its guest if %d bytes show that the storage %s', async (ending, used) => {
+    backUp(ending);
+    setUse(used);
+    expect(await state()).toBe('covered');
+    expect(await findings()).toEqual([]);
+  });
+
+  test("isn't doubted by the figures of a storage that is off between backups", async () => {
+    world.nas.state = 'asleep';
+    backUp('.zst');
+    setUse(2 ** 21);
+    expect(await findings()).toEqual([]);
+  });
+
+  test('raises no alarm once a newer backup fits', async () => {
+    backUp('.zst');
+    setUse(2 ** 21);
+    world.backUpNow(guest, world.nas);
+    expect(await state()).toBe('covered');
+    expect(await findings()).toEqual([]);
+  });
+});
 
 describe('a deletion', () => {
   test('without a log casts no doubt on later backups', async () => {
