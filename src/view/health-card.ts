@@ -86,6 +86,6 @@ function clusterPart(context: ViewContext, answer: Answer): Child {
   // Leave out the counts that the other sections show.
   const { nodes, online, guests, running, ...cluster } = record(answer['cluster']);
   const memory = number(cluster, 'mem_pct');
-  const heading = `CPU ${percent(number(cluster, 'cpu_pct'))}, memory ${percent(memory)}, storage ${percent(number(cluster, 'storage_used_pct'))}`;
+  const heading = `CPU ${percent(number(cluster, 'cpu_pct'))}, memory ${percent(memory)}`;
   return answer['cluster'] !== undefined && part(context, 'Cluster', heading, labelledValues(cluster), bar(memory));
 }

@@ -1,7 +1,7 @@
 /** Declares the sections and columns of `get_cluster_overview`. */
 
 import type { Answer } from '../../answer/answer.ts';
-import { bytes, detail, extra, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
+import { extra, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
 import { corosyncTable } from '../../health/run/read-corosync-addresses.ts';
 import { alarmCountsColumns } from './counts-record.ts';
 import { findingColumns } from './finding-rows.ts';
@@ -34,7 +34,8 @@ export const overviewOutput = {
     cpu: percent('usage across all CPUs'),
     mem: percent(),
     mem_allocated: percent('share of memory assigned to running or paused guests'),
-    storage_used: percent('available storages, counting shared space once'),
+    fullest_storage: text(),
+    fullest_used: percent(),
     cpus: extra(int('total for online nodes')),
     vcpus: extra(number('assigned to running or paused guests')),
     guests: extra(int()),
@@ -42,7 +43,6 @@ export const overviewOutput = {
     templates: extra(int()),
     nodes: extra(int()),
     online: extra(int()),
-    storage: detail(bytes('available storages, counting shared space once')),
   }),
   corosync: corosyncTable,
   verdict: verdictSpec,

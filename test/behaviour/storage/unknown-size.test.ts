@@ -29,12 +29,12 @@ test.each(['list_storage', 'check_capacity'])('%s tells a storage without a size
 });
 
 test.each([
-  ['backup', 'usable for backups'],
+  ['backup', 'for backups'],
   ['none', 'reports no size'],
 ])('with a storage for %s that has no size, the summary omits "%s"', async (content, words) => {
   const lab = new HomeLab();
   Object.assign(lab.storages[2], { content, total: 0, used: 0 });
   const { text } = await lab.ask('list_storage');
-  expect(text).toContain('781 GiB is free');
+  expect(text).toContain('ost free space for');
   expect(text).not.toContain(words);
 });
