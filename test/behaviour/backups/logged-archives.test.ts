@@ -44,7 +44,7 @@ describe('a logged archive of 21 GiB', () => {
     backUp(ending);
     setUse(used);
     expect(await state()).toBe('hidden');
-    expect(await findings()).toMatchObject([{ severity: 'warning', object: expect.stringContaining('101') }]);
+    expect(await findings()).toMatchObject([{ severity: 'warning', on: [expect.stringContaining('101')] }]);
   });
 
   test.each([
