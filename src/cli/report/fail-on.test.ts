@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { blindSpotKey } from '../../report/compare/blind-spots/names.ts';
+import { blindSpotKey } from '../../report/compare/blind-spots.ts';
 import { judgeReport } from './fail-on.ts';
 
 const codeOf = (run, failOn, isBlind = false) =>

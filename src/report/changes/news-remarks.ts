@@ -8,7 +8,7 @@ import { BACKLOG_KINDS, type BacklogKind, type Unreached } from '../../api/backl
 import { type CurrentFinding, type LoggedBackups, WHOLE_NODE } from '../../findings/health-run.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import { count } from '../../view/format.ts';
-import { nameBlindSpots } from '../compare/blind-spots/names.ts';
+import { nameBlindSpots } from '../compare/blind-spots.ts';
 import type { Comparison } from '../compare/compare-findings.ts';
 import type { News } from '../compare/news.ts';
 

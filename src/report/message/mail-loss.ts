@@ -7,7 +7,7 @@ import { grantAdvice } from '../../health/run/unread-check.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { clusterCommand } from '../../util/words/own-command.ts';
 import { checksText } from '../changes/news-remarks.ts';
-import { nameBlindSpots } from '../compare/blind-spots/names.ts';
+import { nameBlindSpots } from '../compare/blind-spots.ts';
 import type { Comparison } from '../compare/compare-findings.ts';
 import { hasLostVisibility } from '../compare/compare-visibility.ts';
 import type { News } from '../compare/news.ts';
