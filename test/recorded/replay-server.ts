@@ -145,6 +145,8 @@ export function answerGet(role: RecordedRole, path: string, query: QueryValues, 
   }
   const set = loadRecordings(role);
   const exact = set.find(path, query);
+  if (exact && refusesPreview && role === 'mill' && path === '/cluster/resources')
+    return fromRecording(withArchivesWritten(exact));
   if (exact) return fromRecording(exact);
   const { release } = clusterOf(role);
   const matched = matchTemplate(release, path);
@@ -154,6 +156,12 @@ export function answerGet(role: RecordedRole, path: string, query: QueryValues, 
   if (problems.length > 0) return refused(Object.fromEntries(problems.map(({ param, problem }) => [param, problem])));
   const found = replay(set, { path, query, template: matched.template, params: matched.params, facts });
   return found && fromRecording(found);
+}
+
+/** The mill's archives were sparse files, so `nas` reports 40 MiB in use. Real ones would take 250 GiB, as their logs say. */
+function withArchivesWritten(recording) {
+  const data = recording.body.data.map((row) => (row.storage === 'nas' ? { ...row, disk: 250 * 2 ** 30 } : row));
+  return { ...recording, body: { data } };
 }
 
 function fromRecording({ status, reason, body }: { status: number; reason: string; body: unknown }): Answer {

@@ -27,9 +27,9 @@ export async function readStorageDevices(call: Call, { node }: Guest, config: Gu
   const usesMapping = claims.some(({ mapping }) => mapping !== undefined);
   const [{ data: nodeDevices = [] }, mappings] = await Promise.all([
     attempt({ node }, () => readPciDevices(call, node)),
-    usesMapping ? attemptReading(() => readMappings(call)) : undefined,
+    usesMapping ? attemptReading(() => readMappings(call, ['pci'])) : undefined,
   ]);
-  const entries = (mappings?.data ?? []).filter((entry) => entry.kind === 'pci' && entry.node === node);
+  const entries = (mappings?.data ?? []).filter((entry) => entry.node === node);
   const passed = claims.map((claim) => ({ key: claim.key, devices: devicesOf(claim, entries, nodeDevices) }));
   return {
     keys: passed.filter(({ devices }) => devices.some(({ kind }) => kind === 'storage')).map(({ key }) => key),

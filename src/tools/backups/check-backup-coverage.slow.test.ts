@@ -197,8 +197,8 @@ describe('check_backup_coverage', () => {
     // Up to 30 more find out when guests were created and how large their excluded volumes are.
     // Only the node of a container with mount points is asked for its defaults.
     expect(asked.filter((p) => p.includes('/vzdump/defaults'))).toHaveLength(1);
-    // The targets' alarms take six more.
-    expect(stats.requests - 32).toBeLessThanOrEqual(40 + 30 + 1 + 6);
+    // The targets' alarms take six more. Passed-through devices take six VMs' configurations, a PCI list, and two for mappings.
+    expect(stats.requests - 32).toBeLessThanOrEqual(40 + 30 + 1 + 6 + 9);
     expect(asked.every((p) => !p.startsWith('/nodes/pve3'))).toBe(true);
   });
 
@@ -279,8 +279,8 @@ describe('check_backup_coverage', () => {
       const logs = big.demo.requests.filter(({ path }) => path.endsWith('/log')).length;
       // Each node has nine runs a night, and guests that last night's runs missed.
       expect(logs).toBeLessThanOrEqual(5 * 24);
-      // Seventeen requests are for the targets' alarms.
-      expect(stats.requests - logs).toBeLessThanOrEqual(48 + 17 + MAX_LOOKUPS);
+      // Seventeen requests are for the targets' alarms, and three for the class of a passed-through device.
+      expect(stats.requests - logs).toBeLessThanOrEqual(48 + 17 + 3 + MAX_LOOKUPS);
       expect(text.length).toBeLessThanOrEqual(10_000);
       expect(headlineOf(text)).toMatch(/\. In all, \d+ of \d+ guests/);
       for (const canary of big.demo.canaries) expect(text).not.toContain(canary);

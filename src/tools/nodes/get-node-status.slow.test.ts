@@ -11,7 +11,7 @@ import { getNodeStatus } from './get-node-status.ts';
 describe('get_node_status', () => {
   let h: Harness;
   beforeAll(async () => {
-    h = await openHarness();
+    h = await openHarness({ settings: { notes: true } });
   });
   afterAll(() => h.close());
 
