@@ -174,7 +174,7 @@ export function openRecordedServer(token: PbsToken = 'auditplus', options: Recor
     createConnection(pbs, settings, clockShowing(now), open),
     PBS_TOKENS[token],
     '00000000-0000-4000-8000-000000000001',
-    { health },
+    health && { health },
   );
   return {
     session,
