@@ -4,6 +4,7 @@
  *     Note: This covers only pve2, not the cluster as a whole.
  */
 
+import type { OldData } from '../../api/freshness.ts';
 import { notCheckedGaps } from '../../api/make-gaps.ts';
 import { type Gaps, NO_GAPS } from '../../api/reading.ts';
 import { checkArgument } from '../../findings/check.ts';
@@ -62,6 +63,17 @@ function unknownCheckNotes({ entries }: HealthVerdict): readonly string[] {
   const ids = new Set(entries.inForce.map(({ entry }) => entry.id));
   const unknownIds = [...ids].filter((id) => !healthChecks.some((check) => check.id === id));
   return unknownIds.length === 0 ? [] : [`Findings of ${unknownIds.join(', ')} are accepted, but there is no such check.`];
+}
+
+/** Says how to bring an alarm up to date. Even `check=` reuses a silent agent's error, and the data of a large cluster's guests. */
+export function reusedGuestNotes(
+  args: CheckSelection,
+  { findings }: HealthVerdict,
+  oldData: readonly OldData[],
+): readonly string[] {
+  const hasReusedGuestData = namesChecks(args) && args.vmid === undefined && oldData.some(({ params }) => 'vmid' in params);
+  const hasAlarm = findings.some(({ severity }) => severity !== 'info');
+  return hasReusedGuestData && hasAlarm ? ["Add vmid= to read a guest's data anew."] : [];
 }
 
 /** Says that `area=disks` left out the file systems inside VMs. It does unless one guest is asked about, to spare the agents. */

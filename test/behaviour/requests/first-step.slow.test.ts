@@ -2,10 +2,9 @@
 import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { expect, onTestFinished, test } from 'vitest';
 import { problemGroups } from '../../../src/findings/groups.ts';
-import { FULLY_CHECKED } from '../../../src/health/engine/budget.ts';
 import { optionalSteps, worstCause } from '../../../src/tools/common/details-call.ts';
 import { beginsWithStepFor } from '../../../src/tools/health/first-step.ts';
-import { fill, healthyLab } from '../../contract/agreement/planted-faults.ts';
+import { failStart, fill, healthyLab } from '../../contract/agreement/planted-faults.ts';
 import { openHarness } from '../../support/harness.ts';
 import { DAY, type HomeLab, NOW } from '../../support/home-lab.ts';
 import { linesOf } from '../../support/read-answer.ts';
@@ -27,17 +26,16 @@ async function stepsWhenAskedAgain(lab: HomeLab, tool: string, args = {}, option
   return linesOf(text, 'Next').map((step) => /^\w+(?: \w+=\S+)*/.exec(step)?.[0]);
 }
 
-test("a lesser alarm's old data doesn't displace the step that explains the first line", async () => {
+test("the steps are those of the first line's problem, and none is a lesser alarm's", async () => {
   const lab = labWithUnsafeCache();
   fill(lab, 'tank', 0.99);
   expect(await stepsWhenAskedAgain(lab, 'check_health')).toEqual([
     expect.stringContaining('storage=tank'),
     'check_health check=S03',
-    'check_health check=G27',
   ]);
 });
 
-test('one step both rereads and explains the leading problem', async () => {
+test('a problem that rests on old data gets the call that names its check', async () => {
   expect(await stepsWhenAskedAgain(labWithUnsafeCache(), 'check_health')).toEqual([
     'get_guest vmid=100',
     'check_health check=G27',
@@ -47,15 +45,25 @@ test('one step both rereads and explains the leading problem', async () => {
 test.each(['check_health', 'get_cluster_overview'])('%s has a step for a problem that no default tool shows', async (tool) => {
   const lab = labWithUnsafeCache();
   lab.responses['/nodes/{node}/certificates/info'] = [{ filename: 'pve-ssl.pem', notafter: NOW - DAY }];
-  expect(await stepsWhenAskedAgain(lab, tool)).toEqual(['check_health check=C01', 'check_health check=G27']);
+  expect(await stepsWhenAskedAgain(lab, tool)).toEqual(['check_health check=C01']);
 });
 
+/** Returns the steps of `check_health check=` on a node whose statistics are late, which earns a step of its own. */
+async function stepsBesideLateStatistics(lab: HomeLab, check: readonly string[], options = {}) {
+  const server = lab.serve();
+  onTestFinished(server.close);
+  lab.responses['/nodes/{node}/status'] = { uptime: 20 * DAY + 200 };
+  await server.ask('check_health');
+  return (await server.ask('check_health', { check }, { ...options, form: 'structured' })).structured.next;
+}
+
 test('so has a question that names checks, if their rows suggest calls', async () => {
-  const lab = labWithUnsafeCache();
-  for (let vmid = 110; vmid < 110 + FULLY_CHECKED; vmid += 1) lab.addGuest(vmid, { type: 'lxc' });
-  lab.guests[1].backupAges = [];
-  const steps = await stepsWhenAskedAgain(lab, 'check_health', { check: ['B09', 'B10', 'G27'] });
-  expect(steps).toEqual(['check_backup_coverage vmid=101', 'check_health check=G27 vmid=100']);
+  const lab = healthyLab();
+  failStart(lab);
+  expect(await stepsBesideLateStatistics(lab, ['G27', 'G37'])).toEqual([
+    expect.stringMatching(/^get_guest vmid=102/),
+    expect.stringContaining('pvestatd'),
+  ]);
 });
 
 test.each(['check_health', 'get_cluster_overview'])("%s leads to the first line's guest, not the lowest vmid", async (tool) => {
@@ -72,40 +80,33 @@ test.each(['check_health', 'get_cluster_overview'])("%s leads to the first line'
 
 test.each([
   ['no default tool shows it', {}],
-  ['the tool that shows it is switched off', { missing: { names: new Set(['check_backup_coverage']), everywhere: false } }],
+  ['the tool that shows it is switched off', { missing: { names: new Set(['get_metrics']), everywhere: false } }],
 ])('a question that names checks explains the first line first, if %s', async (_, options) => {
   const lab = labWithUnsafeCache();
-  for (let vmid = 110; vmid < 110 + FULLY_CHECKED; vmid += 1) lab.addGuest(vmid, { type: 'lxc' });
-  if (options.missing) lab.guests[1].backupAges = [];
+  if (options.missing) fill(lab, 'tank', 0.99);
   else lab.responses['/nodes/{node}/certificates/info'] = [{ filename: 'pve-ssl.pem', notafter: NOW - DAY }];
-  const steps = await stepsWhenAskedAgain(lab, 'check_health', { check: ['B10', 'C01', 'G27'] }, options);
-  expect(steps).toEqual([`check_health check=${options.missing ? 'B10' : 'C01'}`, 'check_health check=G27 vmid=100']);
+  expect(await stepsBesideLateStatistics(lab, ['S03', 'C01', 'G27'], options)).toEqual([
+    expect.stringMatching(`^check_health check=${options.missing ? 'S03' : 'C01'} `),
+    expect.stringContaining('pvestatd'),
+  ]);
 });
 
 test("a question about one check isn't answered with itself", async () => {
   const lab = healthyLab();
   lab.responses['/nodes/{node}/certificates/info'] = [{ filename: 'pve-ssl.pem', notafter: NOW - DAY }];
-  const server = lab.serve();
-  onTestFinished(server.close);
-  lab.responses['/nodes/{node}/status'] = { uptime: 20 * DAY + 200 };
-  await server.ask('check_health');
-  const { next } = (await server.ask('check_health', { check: ['C01'] }, { form: 'structured' })).structured;
-  expect(next).toEqual([expect.stringContaining('pvestatd')]);
+  expect(await stepsBesideLateStatistics(lab, ['C01'])).toEqual([expect.stringContaining('pvestatd')]);
 });
 
 test('the overview explains its first line if the tool that shows more is switched off', async () => {
   const lab = labWithUnsafeCache();
   fill(lab, 'tank', 0.99);
   const missing = { names: new Set(['get_metrics']), everywhere: false };
-  expect(await stepsWhenAskedAgain(lab, 'get_cluster_overview', {}, { missing })).toEqual([
-    'check_health check=S03',
-    'check_health check=G27',
-  ]);
+  expect(await stepsWhenAskedAgain(lab, 'get_cluster_overview', {}, { missing })).toEqual(['check_health check=S03']);
 });
 
 test("an optional tool's step counts as that of its own area's finding", () => {
   const [ceph, other] = ['ceph', 'nodes'].map((area) => ({ severity: 'warning', check: { area } }));
-  expect([ceph, other].map((cause) => beginsWithStepFor(cause, optionalSteps([ceph]), undefined))).toEqual([true, false]);
+  expect([ceph, other].map((cause) => beginsWithStepFor(cause, optionalSteps([ceph])))).toEqual([true, false]);
 });
 
 test("of one check's findings, the most urgent gets the step", () => {

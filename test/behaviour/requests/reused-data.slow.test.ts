@@ -25,7 +25,7 @@ async function askAgain(lab: HomeLab, seconds: number, first, second = first) {
 
 const pathsOf = ({ sent }) => sent.map(({ path, query }) => `${path}${query.skipsmart ? '?skipsmart' : ''}`);
 const ageNoteOf = ({ text }) => linesOf(text, 'Note').find((note) => note.startsWith('Read earlier'));
-const rereadStepsOf = ({ text }) => linesOf(text, 'Next').flatMap((step) => /^(.*) reads .* anew/.exec(step)?.[1] ?? []);
+const suggestsVmid = ({ text }) => linesOf(text, 'Note').some((note) => note.includes('vmid='));
 
 function labWithSilentAgents(...vmids: number[]) {
   const lab = healthyLab();
@@ -129,7 +129,21 @@ describe('a narrow question', () => {
   ])('about many guests, such as %j, reads a guest anew only if that is the subject', async (args, isRead) => {
     const answer = await askAgain(largeLab(), 30, ['check_health', { check: ['G22'] }], ['check_health', args]);
     expect(pathsOf(answer).includes('/nodes/pve1/qemu/102/pending')).toBe(isRead);
-    expect(rereadStepsOf(answer)).toEqual(isRead ? [] : ['check_health check=G22 vmid=102']);
+    expect(suggestsVmid(answer)).toBe(!isRead);
+  });
+
+  test('about many guests leads to the call that sees the repair of a conflict, on either guest', async () => {
+    const lab = largeLab();
+    const [first, second] = lab.guests.filter(({ type }) => type !== 'lxc');
+    const ownCard = second.config.net0;
+    second.config.net0 = first.config.net0;
+    const server = serve(lab);
+    await server.ask('check_health', { check: ['G20'] });
+    second.config.net0 = ownCard.replace('00:01:01', '00:09:09');
+    await server.pass(30);
+    const old = await server.ask('check_health', { check: ['G20'] });
+    expect([old.text.includes('PVE-G20'), suggestsVmid(old)]).toEqual([true, true]);
+    expect((await server.ask('check_health', { check: ['G20'], vmid: first.vmid })).text).not.toContain('PVE-G20');
   });
 
   test('about one node of many guests, in a tool of its own, reads those guests anew', async () => {
@@ -165,18 +179,15 @@ describe('a broad question', () => {
 
   test.each(['check_health', 'get_cluster_overview'])('%s leads to the call that reads an old alarm anew', async (tool) => {
     const lab = healthyLab();
-    lab.addGuest(102, { config: MISTYPED_BRIDGE });
-    lab.guests[0].fileSystems = [{ share: 0.99 }];
-    FAULTS['no name server'].plant(lab);
+    lab.addGuest(102, { config: { net0: lab.guests[0].config.net0 } });
     const server = serve(lab);
-    expect(rereadStepsOf(await server.ask(tool))).toEqual([]);
-    Object.assign(lab.guests[2].config, { net0: 'virtio=BC:24:11:00:01:01,bridge=vmbr0' });
-    lab.guests[0].fileSystems = [{}];
+    await server.ask(tool);
+    lab.guests[2].config.net0 = 'virtio=BC:24:11:00:09:09,bridge=vmbr0';
     await server.pass(30);
-    const [step, ...others] = rereadStepsOf(await server.ask(tool));
-    const ids = step.replace('check_health check=', '').split(',');
-    expect([ids.toSorted(), others]).toEqual([['G22', 'G28'], []]);
-    expect((await server.ask('check_health', { check: ids })).viewData.verdict).toMatchObject({ all_clear: true });
+    const answer = await server.ask(tool);
+    expect(ageNoteOf(answer)).toContain('30 s ago');
+    expect(linesOf(answer.text, 'Next')).toEqual([expect.stringMatching(/^check_health check=G20 /)]);
+    expect((await server.ask('check_health', { check: ['G20'] })).viewData.verdict).toMatchObject({ all_clear: true });
   });
 
   test('dates the free space behind a forecast', async () => {
@@ -186,35 +197,14 @@ describe('a broad question', () => {
     expect(ageNoteOf(answer)).toContain('storage forecasts');
   });
 
-  test("takes a node's alarm for fresh, although another node's data is old", async () => {
-    const lab = healthyLab();
-    FAULTS['full thin metadata'].plant(lab);
-    const pools = lab.responses['/nodes/{node}/disks/lvmthin'];
-    lab.responses['/nodes/{node}/disks/lvmthin'] = ({ node }) => (node === 'pve2' ? pools : []);
-    const server = serve(Object.assign(lab, { nodes: ['pve1', 'pve2'] }));
-    await server.ask('check_health', { node: 'pve1' });
-    await server.pass(30);
-    const answer = await server.ask('check_health');
-    expect([answer.text.includes('S05'), rereadStepsOf(answer).join().includes('S05')]).toEqual([true, false]);
-  });
-
-  test("takes a new guest's alarm for fresh, although the other guests' data is old", async () => {
+  test("finds a new guest's fault, although the other guests' data is old", async () => {
     const lab = healthyLab();
     const server = serve(lab);
     await server.ask('check_health');
     lab.addGuest(102, { config: MISTYPED_BRIDGE });
     await server.pass(30);
     const answer = await server.ask('check_health');
-    expect([answer.text.includes('G22'), rereadStepsOf(answer)]).toEqual([true, []]);
-  });
-
-  test.each([
-    [30, []],
-    [300, ['check_health check=D01']],
-  ])('after %i s suggests reading SMART anew only if that call would', async (seconds, steps) => {
-    const lab = healthyLab();
-    FAULTS['a failing SSD'].plant(lab);
-    expect(rereadStepsOf(await askAgain(lab, seconds, ['check_health']))).toEqual(steps);
+    expect(answer.text).toContain('G22');
   });
 });
 
