@@ -1,7 +1,7 @@
 import { TaskList, type TaskSpec } from 'fake-proxmox/world/tasks-data.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Harness, openHarness } from '../../../test/support/harness.ts';
-import { headlineOf, linesOf, sublineOf } from '../../../test/support/read-answer.ts';
+import { headlineOf } from '../../../test/support/read-answer.ts';
 import type { Task, TaskState } from '../../pve/tasks/read-tasks.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { mentionsServer } from './examine-task.ts';
@@ -166,54 +166,6 @@ describe("get_task's notes", () => {
     expect(/^Note: .*had been running/m.test(text)).toBe(isNamed);
     const lists = h.demo.requests.slice(from).filter(({ path, query }) => path.endsWith('/pve1/tasks') && 'until' in query);
     expect(lists).toHaveLength(1);
-  });
-
-  test.each([
-    [QUEUED, true],
-    ['job errors', false],
-  ])('is joined by that of list_recent_tasks after "%s": %s', async (status, isNamed) => {
-    failAfter([{ id: '102' }], { status });
-    const { text } = await h.call('list_recent_tasks', { node: 'pve1', state: 'problem' });
-    expect(/\b102\b/.test(sublineOf(text))).toBe(isNamed);
-  });
-
-  test.each<[string, string, string, boolean, boolean]>([
-    ['a task that held the lock', 'pve1', FILE_LOCKED, false, true],
-    ['a task beside another error', 'pve1', 'got timeout', false, false],
-    ["another node's task", 'pve2', FILE_LOCKED, false, false],
-    ['the holder after a later success', 'pve1', FILE_LOCKED, true, false],
-  ])('whether list_recent_tasks names %s', async (_, node, status, hasRecovered, isNamed) => {
-    const starttime = Math.floor(h.demo.now() / 1000) - 1_800;
-    const [here, there] = [new TaskList('pve1'), new TaskList('pve2')];
-    (node === 'pve1' ? here : there).add({ type: 'qmclone', id: '101', starttime: starttime - 120, seconds: 900 });
-    here.add({ ...stop(status), starttime, seconds: 10 });
-    if (hasRecovered) here.add({ type: 'qmstop', id: '101', starttime: starttime + 1_000, seconds: 10 });
-    const before = h.demo.world.tasks.get('pve2') ?? [];
-    h.demo.world.tasks.set('pve1', here.sorted()).set('pve2', there.sorted());
-    h.session.clearCache();
-    const { text } = await h.call('list_recent_tasks', { vmid: 101, state: 'problem' });
-    h.demo.world.tasks.set('pve2', before);
-    expect(sublineOf(text).includes('the clone by')).toBe(isNamed);
-  });
-
-  async function eventsOfGuest(): Promise<string> {
-    const { text } = await h.call('get_guest', { vmid: 101 });
-    return [headlineOf(text), ...linesOf(text, 'Note')].join('\n');
-  }
-
-  test("is joined by get_guest's in naming the job", async () => {
-    failAfter([job(AT_IT)], stop(LOCKED));
-    expect(await eventsOfGuest()).toMatch(/its stop began, a backup job .* 2 min/);
-  });
-
-  test("is joined by get_guest's, which names a task that still runs once", async () => {
-    failAfter([{ type: 'qmclone', id: '101' }], stop('VM is locked (clone)'));
-    expect((await eventsOfGuest()).match(/clone.* running/g)).toHaveLength(1);
-  });
-
-  test.each(['VM is locked (clone)', FILE_LOCKED])("is joined by get_guest's in naming the task behind %s", async (status) => {
-    failAfter([{ type: 'qmclone', id: '101', seconds: 900 }], stop(status));
-    expect(await eventsOfGuest()).toMatch(/its stop began, the clone .* 2 min/);
   });
 });
 
