@@ -118,7 +118,7 @@ export function mainValueOf(value: string): string {
   return MAIN_OPTIONS.map((key) => options.get(key)).find((part) => part !== undefined) ?? '';
 }
 
-export function isSettingInMiB(name: string): boolean {
+function isSettingInMiB(name: string): boolean {
   return SETTINGS_IN_MIB.has(name);
 }
 

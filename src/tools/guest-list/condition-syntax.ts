@@ -47,10 +47,6 @@ export function readCondition(text: string): WrittenCondition | undefined {
   return { field, operator, value };
 }
 
-export function writeCondition({ field, operator, value }: WrittenCondition): string {
-  return `${field}${operator}${value}`;
-}
-
 /** Splits a value at each `|`, and removes the quotes. */
 export function alternativesIn(value: string): readonly string[] {
   return value.split('|').map((part) => part.trim().replace(/^["']|["']$/g, ''));

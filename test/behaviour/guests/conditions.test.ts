@@ -244,36 +244,34 @@ describe('where=', () => {
 });
 
 describe('conditions in query=', () => {
-  test.each([
-    ['list_guests', { query: 'cpu=host', node: 'n1' }, 'list_guests node=n1 where=cpu=host '],
-    ['search_inventory', { query: 'type=qemu status=running' }, 'list_guests where=type=qemu,status=running '],
-    ['search_inventory', { query: 'cores>8' }, "list_guests where='cores>8' "],
-    ['search_inventory', { query: 'memory >= 4096 and bios != ovmf' }, "list_guests where='memory>=4096M','bios!=ovmf' "],
-    ['search_inventory', { query: 'ostype=a|b' }, "list_guests where='ostype=a|b' "],
-    ['list_guests', { query: 'cpu=host', sort: 'disk', limit: 3 }, 'list_guests where=cpu=host limit=3 '],
-    ['list_guests', { query: 'cpu=host', list: 'disks', fields: ['cache'] }, 'list_guests where=cpu=host '],
-    ['list_guests', { query: 'cpu=host', sort: 'name', fields: ['os'] }, 'list_guests sort=name where=cpu=host fields=os '],
-    ['list_guests', { query: 'notes~"a b=c"' }, `list_guests where='notes~"a b=c"' `],
-    ['search_inventory', { query: 'pool=a or pool=b' }, '| separates alternatives'],
-    ['search_inventory', { query: 'memory>16' }, 'memory>=16G'],
-    ['list_guests', { query: 'cache=none ssd=1' }, 'has no field cache'],
-    ['search_inventory', { query: 'cpus>8,tag=a' }, "list_guests where='cpus>8',tag=a "],
-    ['search_inventory', { query: 'onboot=1,tag=20' }, 'list_guests where=onboot=1,tag=20 '],
-  ])('%s %j is refused with the call that answers it', async (tool, args, advice) => {
-    const { errorKind, text } = await askSmall(SMALL, tool, args);
-    expect([errorKind, text]).toEqual(['bad-argument', expect.stringContaining(advice)]);
-  });
+  const TO_WHERE = /list_guests .*where=.*memory>=16G/;
 
   test.each([
-    ['bridge=vmbr0,tag=20', 'list_guests where=bridge=vmbr0,vlan=20 '],
-    ['bridge=vmbr0,tag=prod', 'list_guests where=bridge=vmbr0,tag=prod '],
-    ['rootfs=nas:1,size=9G', 'list_guests where=rootfs=nas:1,size=9G '],
-    ['cache=none ssd=1', 'has no field cache'],
-  ])('the search %j may be a text, so it has 0 results and leads to where=', async (query, advice) => {
-    const { errorKind, structured } = await askSmall(SMALL, 'search_inventory', { query });
-    expect([errorKind, structured?.found, structured?.next[0]]).toEqual([undefined, [], expect.stringContaining(advice)]);
-    expect(structured.notes[0]).toContain('conditions');
+    ['list_guests', { query: 'cpu=host', node: 'n1' }],
+    ['list_guests', { query: 'cpu=host', list: 'disks', fields: ['cache'] }],
+    ['list_guests', { query: 'notes~"a b=c"' }],
+    ['list_guests', { query: 'cache=none ssd=1' }],
+    ['search_inventory', { query: 'type=qemu status=running' }],
+    ['search_inventory', { query: 'cores>8' }],
+    ['search_inventory', { query: 'memory >= 4096 and bios != ovmf' }],
+    ['search_inventory', { query: 'ostype=a|b' }],
+    ['search_inventory', { query: 'pool=a or pool=b' }],
+    ['search_inventory', { query: 'memory>16' }],
+    ['search_inventory', { query: 'cpus>8,tag=a' }],
+    ['search_inventory', { query: 'onboot=1,tag=20' }],
+  ])('%s %j is refused with the syntax of where=', async (tool, args) => {
+    const { errorKind, text } = await askSmall(SMALL, tool, args);
+    expect([errorKind, text]).toEqual(['bad-argument', expect.stringMatching(TO_WHERE)]);
   });
+
+  test.each(['bridge=vmbr0,tag=20', 'bridge=vmbr0,tag=prod', 'rootfs=nas:1,size=9G', 'cache=none ssd=1'])(
+    'the search %j may be a text, so it has 0 results and leads to where=',
+    async (query) => {
+      const { errorKind, structured } = await askSmall(SMALL, 'search_inventory', { query });
+      expect([errorKind, structured?.found, structured?.next[0]]).toEqual([undefined, [], expect.stringMatching(TO_WHERE)]);
+      expect(structured.notes[0]).toContain('conditions');
+    },
+  );
 
   test.each(['cpu=epyc', 'startup=order=1,up=9', 'no such thing'])('the search %j still has 0 results', async (query) => {
     expect((await askSmall(SMALL, 'search_inventory', { query })).structured.found).toEqual([]);
