@@ -10,9 +10,6 @@ import { deniedAsHidden } from '../../api/make-gaps.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { examineOperations } from '../../health/subject/examine-operations.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
-import type { LineGroup } from '../../logs/digest.ts';
-import { groupText, isHaReport } from '../../logs/digest-lines.ts';
-import { shortenError } from '../../logs/error-line.ts';
 import { type Fencing, fencingStory } from '../../models/incidents/fencings.ts';
 import { readFencings } from '../../models/incidents/read-fencings.ts';
 import { findWaitingShutdown } from '../../models/nodes/waiting-shutdown.ts';
@@ -28,8 +25,6 @@ import { RECENT_TASK_S } from '../../pve/tasks/read-guest-tasks.ts';
 import { readTasks } from '../../pve/tasks/read-tasks.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 
-const MAX_REASON_CHARS = 160;
-
 const REQUIRED_SERVICES: ReadonlySet<string> = new Set([...HA_SERVICES, 'corosync', 'pve-cluster']);
 
 const HA_PROGRAMS = [...HA_SERVICES, 'watchdog-mux', 'corosync', 'pmxcfs'];
@@ -39,25 +34,6 @@ export function readHaLines(call: Call, inventory: Inventory, nodes: readonly st
   const online = onlineNodes(inventory);
   const nodesToRead = [...nodes, ...online].filter((node) => online.includes(node));
   return readLinesAbout(call, nodesToRead, { programs: HA_PROGRAMS, names: HA_PROGRAMS.map((program) => `${program}.service`) });
-}
-
-/**
- * Quotes, for the headline, the first error that may be a cause. Skips everyday errors, and lines that only report what
- * happened to a guest.
- *
- * @param lines oldest first
- * @param failingGuests only these guests' tasks can explain the problem
- */
-export function reasonClause(lines: readonly PickedLine[], failingGuests: readonly Guest[], nowMs: number): readonly string[] {
-  const isOnlyAboutGuest = (group: LineGroup): boolean =>
-    isHaReport(group) || (group.isOfTask && !failingGuests.some(({ vmid }) => group.vmids.includes(vmid)));
-  // A line that is cut or withheld has lost its reason.
-  const isTruncated = ({ example }: LineGroup): boolean => example === undefined || example.endsWith('…');
-  const errors = lines.filter(({ group }) => group.level === 'error' && group.whyShown !== 'chronic');
-  const reason = errors.find(({ group }) => !isOnlyAboutGuest(group) && !isTruncated(group));
-  if (reason === undefined) return [];
-  const { node, group } = reason;
-  return [`node ${node} logged ${formatAge(group.first, nowMs)}: ${shortenError(groupText(group), MAX_REASON_CHARS)}`];
 }
 
 /** About as many as a node keeps. */
