@@ -4,21 +4,14 @@ import { capGaps } from '../../api/make-gaps.ts';
 import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Digest, LineGroup } from '../../logs/digest.ts';
 import { type LoggedGuest, linesAboutGuest } from '../../models/related-lines/guest-lines.ts';
-import {
-  failedStartsSince,
-  linesAtTheTime,
-  linesOfBoot,
-  repeatsTaskStatus,
-  wasLoggedIn,
-} from '../../models/related-lines/node-lines.ts';
+import { linesAtTheTime, repeatsTaskStatus, wasLoggedIn } from '../../models/related-lines/node-lines.ts';
 import { pickedText, pickLines } from '../../models/related-lines/read-lines-about.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
 import type { Involved } from '../../pve/tasks/involved.ts';
-import { reachesBackTo, type Task, type TaskList, timeOfTask } from '../../pve/tasks/read-tasks.ts';
-import { isTaskType } from '../../pve/tasks/task-types.ts';
+import { type Task, type TaskList, timeOfTask } from '../../pve/tasks/read-tasks.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { FailedTask } from './read-lock-holder.ts';
 
@@ -47,48 +40,22 @@ export async function readTaskJournal(
 
   // A task's end time is only in the node's task list, not in its status.
   const task = nodeTasks?.tasks.find((each) => each.upid === upid);
-  if (nodeTasks === undefined || task?.end === undefined)
+  if (task?.end === undefined)
     return withGaps(
       undefined,
       capGaps(true, "the task's journal lines", "the journal wasn't searched, because the task's end isn't known"),
     );
   const subjects = guests.map(({ vmid }) => ({ vmid, config }));
-  const lines = pickLines(digests.data, (digest) => linesOfTask(digest, task, subjects, nodeTasks));
+  const lines = pickLines(digests.data, (digest) => linesOfTask(digest, task, subjects));
   return withGaps(pickedText(lines, call.now()), digests);
 }
 
-/**
- * Picks the lines about the task's guests and node while it ran, except those that only repeat its result.
- *
- * @param nodeTasks the tasks of its node, up to and including this one
- */
-export function linesOfTask(
-  digest: Digest,
-  task: Task,
-  guests: readonly LoggedGuest[],
-  nodeTasks: Pick<TaskList, 'tasks' | 'mayHaveOlder'>,
-): readonly LineGroup[] {
+/** Picks the lines about the task's guests and node while it ran, except those that only repeat its result. */
+export function linesOfTask(digest: Digest, task: Task, guests: readonly LoggedGuest[]): readonly LineGroup[] {
   const period = timeOfTask(task);
   const linesByGuest = guests.map((guest) => linesAboutGuest(digest, guest));
   // A provoked line is only the effect of some client's request.
   const guestLines = linesByGuest.flatMap(({ own }) => own).filter((group) => !group.isProvoked && wasLoggedIn(group, period));
   const nodeLines = linesAtTheTime(linesByGuest[0]?.ofNode ?? [], [period]);
-  const bootLines = isTaskType(task, 'start') ? linesOfSuspectBoot(digest, task, nodeTasks) : [];
-  return [...guestLines, ...bootLines, ...nodeLines].filter((group) => !repeatsTaskStatus(group, [task]));
-}
-
-/** Returns lines from the node's last boot before a start task, if every start of that guest has failed since. */
-function linesOfSuspectBoot(
-  digest: Digest,
-  task: Task,
-  { tasks, mayHaveOlder }: Pick<TaskList, 'tasks' | 'mayHaveOlder'>,
-): readonly LineGroup[] {
-  const { from: taskStart } = timeOfTask(task);
-  const bootTime = digest.boots.findLast(({ time }) => time <= taskStart)?.time;
-  if (bootTime === undefined) return [];
-  // If the list doesn't reach back to the boot, a start that worked may be missing from it.
-  if (mayHaveOlder && bootTime < reachesBackTo(tasks)) return [];
-  const guestTasks = tasks.filter(({ id }) => id === task.id);
-  const failedStarts = failedStartsSince(bootTime, guestTasks);
-  return failedStarts === undefined ? [] : linesOfBoot(digest, bootTime, failedStarts);
+  return [...guestLines, ...nodeLines].filter((group) => !repeatsTaskStatus(group, [task]));
 }

@@ -33,7 +33,7 @@ function starts(...rows: readonly (readonly [ago: number, status: string])[]): r
   );
 }
 
-const whole = (tasks: readonly Task[]) => ({ tasks, mayHaveOlder: false });
+const _whole = (tasks: readonly Task[]) => ({ tasks, mayHaveOlder: false });
 
 describe("a node's fault", () => {
   const hang = (ago: number): Row => [ago, 'kernel: INFO: task sync:9 blocked for more than 122 seconds.'];
@@ -79,26 +79,15 @@ describe('a boot that went wrong', () => {
 
   test('is quoted if every start has failed since, beginning with the unit that the error names', () => {
     expect(shown({ tasks: [...failures, ...starts([DAY, 'OK'])] })).toEqual(['gizmo.socket', 'alpha.socket']);
-    const [task] = failures;
-    const ofAnother = starts([HOUR, 'OK']).map((other) => ({ ...other, id: '141' }));
-    expect(task && linesOfTask(digest(boot), task, [{ vmid: 140 }], whole([...failures, ...ofAnother]))).toHaveLength(2);
   });
 
   test('or if it should have started the guest, and did not try', () => {
     expect([shown({ isDueAtBoot: true }).length > 0, shown({}).length > 0]).toEqual([true, false]);
   });
 
-  test('is not if the list of tasks was cut after the boot', () => {
-    const [task] = failures;
-    const long = starts([DAY, 'OK']).map((old) => ({ ...old, id: '141', end: NOW - HOUR }));
-    const listed = { tasks: [...failures.slice(0, 1), ...long], mayHaveOlder: true };
-    expect(task && linesOfTask(digest(boot), task, [{ vmid: 140 }], listed)).toEqual([]);
-  });
-
   test('is not once the guest has run', () => {
     const tasks = starts([600, ERROR], [HOUR, 'OK']);
     expect(shown({ tasks })).toEqual([]);
-    expect(tasks[0] && linesOfTask(digest(boot), tasks[0], [{ vmid: 140 }], whole(tasks))).toEqual([]);
   });
 });
 
@@ -109,9 +98,7 @@ test("a failed task shows its node's trouble of that moment, but not its own sta
     [598, 'pvedaemon[4]: start of VM 140 failed', 3],
     [400, 'kernel: widget: read failed'],
   ];
-  expect(task && linesOfTask(digest(rows), task, [{ vmid: 140 }], whole([task]))).toMatchObject([
-    { program: 'kernel', first: NOW - 599 },
-  ]);
+  expect(task && linesOfTask(digest(rows), task, [{ vmid: 140 }])).toMatchObject([{ program: 'kernel', first: NOW - 599 }]);
 });
 
 test("a line about an unknown VM's virtual CPU is shown only beside a VM's trouble", () => {
@@ -161,7 +148,7 @@ describe("a task's error", () => {
     const rows = worker(subject, text);
     expect(journalOf({ problemTimes }, ...rows)).toMatchObject({ own: [], below: [], nearby: [] });
     const [task] = starts([600, 'start failed']);
-    expect(task && linesOfTask(digest(rows), task, [{ vmid: 140 }], whole([task]))).toEqual([]);
+    expect(task && linesOfTask(digest(rows), task, [{ vmid: 140 }])).toEqual([]);
   });
 
   test("is its own guest's, unless the task's status says the same", () => {
