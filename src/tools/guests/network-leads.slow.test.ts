@@ -45,21 +45,12 @@ describe.each([
   test.each([
     ['another subnet', { cidr: '10.11.0.2/24' }],
     ['no port, as for NAT', { cidr: '10.0.0.1/24', bridge_ports: '' }],
-  ])("leads to the node's network if the bridge has %s", async (_, bridge) => {
+  ])("shows the node's address if the bridge has %s", async (_, bridge) => {
     const answer = await ask((lab) => useBridge(lab, bridge));
     expect(nodeAddressOf(answer)).toEqual([bridge.cidr]);
-    expect(callsOf(answer)).toContainEqual(['list_node_network', { node: 'pve1' }]);
   });
 
-  test.each([
-    ['no address', { cidr: undefined }],
-    ['neither a port nor an address', { bridge_ports: '' }],
-    ['only an IPv6 address', { cidr6: '2001:db8::2/64' }],
-  ])('sees nothing unusual if the bridge has %s', async (_, bridge) => {
-    expect(toolsOf(await ask((lab) => useBridge(lab, bridge)))).not.toContain('list_node_network');
-  });
-
-  test("compares a tagged card with the node's address in that VLAN only", async () => {
+  test("shows a tagged card only the node's address in that VLAN", async () => {
     const tag = (lab) => useBridge(lab, { cidr: '10.11.0.2/24', bridge_vlan_aware: 1, bridge_vids: '2-4094' }, ',tag=30');
     const answer = await ask(tag);
     expect(nodeAddressOf(answer)).toBeUndefined();

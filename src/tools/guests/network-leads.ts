@@ -1,14 +1,11 @@
 /**
- * Leads to the common causes of a guest's network problems: the wrong bridge, NAT, or the same address elsewhere. Each can be
- * deliberate, so they are facts and suggested calls, not findings.
+ * Leads to the common causes of a guest's network problems: the wrong bridge, a pulled cable, or the same address elsewhere.
+ * The answer can't prove any of them, so they are facts and suggested calls, not findings.
  */
 
-import { isIP } from 'node:net';
-import { leavesNode } from '../../models/nodes/network-faults.ts';
 import { runningInterfaces } from '../../models/nodes/running-network.ts';
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import { type GuestNetwork, ipOf, lacksAddress } from '../../pve/guests/read-guest-network.ts';
-import { isWithin } from '../../pve/inventory/ip-ranges.ts';
 import type { NodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { asClause, joinWords, onlyWith, suggestCall, toolOf, type Words } from '../../util/words/phrase.ts';
@@ -28,10 +25,9 @@ export function suggestNetworkSteps(
   node: string,
   network: GuestNetwork | undefined,
   findings: NetworkFindings,
-  nodeNetwork: NodeNetwork | undefined,
 ): readonly Words[] {
   if (network === undefined || findings.outage.length > 0) return findings.next;
-  const leads = [...nodeNetworkStep(node, network, nodeNetwork), ...sameAddressStep(network)];
+  const leads = [...nodeNetworkStep(node, network), ...sameAddressStep(network)];
   const isNew = (lead: Words): boolean => !findings.next.some((step) => toolOf(step) === toolOf(lead));
   return [...findings.next, ...leads.filter(isNew)];
 }
@@ -46,10 +42,9 @@ export function addCableLead(steps: readonly Words[], node: string): readonly Wo
   return [...steps.slice(0, -1), joinWords([asClause(last), separator, lead], '')];
 }
 
-/** Suggests the node's network, if it could explain a problem: its `post-up` lines show NAT, and its other bridges their subnets. */
-function nodeNetworkStep(node: string, network: GuestNetwork, nodeNetwork: NodeNetwork | undefined): readonly Words[] {
-  const isUnusual = (nic: GuestNic): boolean => isRoutedByNode(nic, nodeNetwork) || isInOtherSubnet(nic, network, nodeNetwork);
-  if (!lacksAddress(network) && !network.nics.some(isUnusual)) return [];
+/** For a guest without an address, suggests the node's network: it may be on the wrong bridge. */
+function nodeNetworkStep(node: string, network: GuestNetwork): readonly Words[] {
+  if (!lacksAddress(network)) return [];
   return [suggestCall('list_node_network', { node }, "shows the node's bridges, their subnets and any NAT rules")];
 }
 
@@ -58,23 +53,4 @@ function sameAddressStep({ addresses }: GuestNetwork): readonly Words[] {
   const first = addresses.find(({ nic }) => nic !== undefined);
   if (first === undefined) return [];
   return [suggestCall('search_inventory', { query: ipOf(first.address), deep: true }, 'shows who else has this address')];
-}
-
-/** Whether the card's bridge ends at the node, which has an address there and so can be its router. */
-function isRoutedByNode(nic: GuestNic, nodeNetwork: NodeNetwork | undefined): boolean {
-  const hasNodeAddress = nodeAddressesFor(nic, nodeNetwork) !== undefined;
-  return hasNodeAddress && nic.bridge !== undefined && !leavesNode(nic.bridge, runningInterfaces(nodeNetwork));
-}
-
-/** Whether the card and the node both have IPv4 addresses on the bridge, or both IPv6, in different subnets. */
-function isInOtherSubnet(nic: GuestNic, { addresses }: GuestNetwork, nodeNetwork: NodeNetwork | undefined): boolean {
-  const nodeAddresses = nodeAddressesFor(nic, nodeNetwork) ?? [];
-  const cardAddresses = addresses.filter((entry) => entry.nic === nic.key).map(({ address }) => address);
-  return [4, 6].some((family) => {
-    const isOfFamily = (address: string): boolean => isIP(ipOf(address)) === family;
-    const subnets = nodeAddresses.filter(isOfFamily);
-    const ownAddresses = cardAddresses.filter(isOfFamily);
-    if (subnets.length === 0 || ownAddresses.length === 0) return false;
-    return !ownAddresses.some((address) => isWithin(address, subnets));
-  });
 }
