@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { withAgeNote } from './old-data.ts';
 
-const read = (what: string, at: number, isError = false) => ({ what, at, params: {}, isError, isCostly: false });
+const read = (what: string, at: number, isError = false) => ({ what, at, params: {}, isError });
 
 test('the note names errors first, and then the data with the most responses', () => {
   const oldData = [read('a', 0), read('b', 0), read('c', 5_000), read('c', 0), read('agents', 0, true), read('SMART', -90_000)];

@@ -33,7 +33,7 @@ test("a failure of the page's own server is spelt out", () => {
 });
 
 test('a view and a card show the note on reused data once', () => {
-  const oldData = [{ what: 'disks', at: 0, params: {}, isError: false, isCostly: true }];
+  const oldData = [{ what: 'disks', at: 0, params: {}, isError: false }];
   const { notes = [] } = withAgeNote({ headline: '', sections: {}, gaps: NO_GAPS }, oldData, 300_000);
   const answer = { notes: [...notes, 'Another note.'] };
   const page = drawnAt('', { Health: answer, Capacity: answer });

@@ -10,16 +10,27 @@
  */
 
 import { sharesFileSystem } from '../../pve/storage/file-systems.ts';
-import type { Storage } from '../../pve/storage/read-storage.ts';
+import { type Storage, storageLabel } from '../../pve/storage/read-storage.ts';
 import { zfsPoolOf } from './storage-health.ts';
 
-export type Pool = readonly Storage[];
+type Pool = readonly Storage[];
 
 /** Storages are measured one after another, so equal figures can differ by what was written in between. */
 const MAX_DRIFT = { bytes: 2 ** 30, share: 0.1 };
 
+/**
+ * Returns the groups among the listed storages that may share their space. The others help with that: `content=backup` leaves out
+ * the ZFS storage `tank/vm`, whose name shows that the directories `/tank/daily` and `/tank/weekly` are in one pool.
+ */
+export function findSharing(listed: readonly Storage[], allStorages: readonly Storage[]): readonly Pool[] {
+  const listedLabels = new Set(listed.map(storageLabel));
+  const others = allStorages.filter((storage) => !listedLabels.has(storageLabel(storage)));
+  const pools = groupByPool([...listed, ...others]).map((pool) => listed.filter((storage) => pool.includes(storage)));
+  return pools.filter((pool) => pool.length > 1);
+}
+
 /** Groups the storages by the pool that they may draw on. Leaves out those that are unavailable, or that report no size. */
-export function groupByPool(storages: readonly Storage[]): readonly Pool[] {
+function groupByPool(storages: readonly Storage[]): readonly Pool[] {
   const measured = storages.filter(
     ({ state, used, total }) => state === 'available' && used !== undefined && total !== undefined,
   );

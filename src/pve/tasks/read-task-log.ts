@@ -57,16 +57,11 @@ export async function readTaskLogUpTo(call: Call, node: string, upid: string, ma
   return { ...firstPage, lines };
 }
 
-/** Reads the whole log, or only its last `maxLines` lines if it exceeds that by more than a page. */
-export async function readTaskLogForSearch(
-  call: Call,
-  node: string,
-  upid: string,
-  maxLines = MAX_SEARCHED_LINES,
-): Promise<TaskLog> {
+/** Reads the whole log, or only its last `MAX_SEARCHED_LINES` if it exceeds that by more than a page. */
+export async function readTaskLogForSearch(call: Call, node: string, upid: string): Promise<TaskLog> {
   const firstPage = await readPage(call, node, upid, 0, PAGE_LINES);
   if (firstPage.total <= firstPage.lines.length) return firstPage;
-  const tailStart = firstPage.total - maxLines;
+  const tailStart = firstPage.total - MAX_SEARCHED_LINES;
   const skipsLines = tailStart > firstPage.lines.length;
   // Keep the first page only if the rest follows it directly.
   const lines = skipsLines ? [] : [...firstPage.lines];

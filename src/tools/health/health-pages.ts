@@ -74,7 +74,7 @@ export async function servePage(
 
 /** Records the age of a kept answer that is no longer fresh, so that the page can state it. */
 function reuseAnswer({ freshness }: Call, { answer, at }: KeptAnswer): HealthAnswer {
-  if (at < freshness.since) freshness.oldData.push({ what: 'these findings', at, params: {}, isError: false, isCostly: true });
+  if (at < freshness.since) freshness.oldData.push({ what: 'these findings', at, params: {}, isError: false });
   return answer;
 }
 
