@@ -6,7 +6,7 @@ import { recordOf, tableOf } from '../../../test/support/read-answer.ts';
 describe('get_guest_config', () => {
   let h: Harness;
   beforeAll(async () => {
-    h = await openHarness();
+    h = await openHarness({ settings: { notes: true } });
   });
   afterAll(() => h.close());
 

@@ -158,6 +158,7 @@ it('the rest of a later page is about that page, and has no rows beyond its limi
 
 it("a cursor that can't hold its arguments says to repeat them", async () => {
   const lab = labWith();
+  lab.notes = true;
   lab.addGuest(100, { config: { description: LONG_ITEMS.join(' ') } });
   const where = names(12, 'name!=no-guest-has-this-name-');
   const { text } = await lab.ask('list_guests', { where, fields: ['vmid', 'notes'] }, { maxChars: 1_000 });
