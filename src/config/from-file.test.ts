@@ -41,6 +41,7 @@ describe('a valid configuration file', () => {
           toolsets: ['nodes', 'guests'],
           output: 'structured',
           maxAnswerChars: 2000,
+          notes: true,
           health: {
             ignore: [
               { id: 'PVE-Q01', on: 'pve1', reason: 'known' },
@@ -71,6 +72,7 @@ describe('a valid configuration file', () => {
       toolsets: ['nodes', 'guests'],
       output: 'structured',
       maxAnswerChars: 2_000,
+      notes: true,
       health: {
         ignore: [
           { id: 'PVE-Q01', on: 'pve1', reason: 'known' },
@@ -89,12 +91,13 @@ describe('a valid configuration file', () => {
         toolsets: ['nodes'],
         output: 'text',
         maxAnswerChars: 2000,
+        notes: true,
       },
       {},
-      { ...ENV, PROXMOX_TOOLSETS: 'ha', PROXMOX_OUTPUT: 'structured', PROXMOX_TIMEOUT: '20' },
+      { ...ENV, PROXMOX_TOOLSETS: 'ha', PROXMOX_OUTPUT: 'structured', PROXMOX_TIMEOUT: '20', PROXMOX_NOTES: 'false' },
     );
     const settings = await load(options);
-    expect(settings).toMatchObject({ toolsets: ['ha'], output: 'structured', maxAnswerChars: 2000 });
+    expect(settings).toMatchObject({ toolsets: ['ha'], output: 'structured', maxAnswerChars: 2000, notes: false });
     expect([...settings.clusters.values()].map((cluster) => cluster.timeoutMs)).toEqual([20_000, 3_000]);
   });
 

@@ -5,7 +5,12 @@ import type { Scrubbed } from './marker.ts';
  * How much of a text is scrubbed. The limit for logs fits QEMU's longest command lines, and the others fit the longest notes
  * several times over. Files have no limit.
  */
-const MAX_CHARS_BY_KIND: Readonly<Partial<Record<TextKind, number>>> = { log: 32_000, free: 300_000, value: 300_000 };
+const MAX_CHARS_BY_KIND: Readonly<Partial<Record<TextKind, number>>> = {
+  log: 32_000,
+  free: 300_000,
+  notes: 300_000,
+  value: 300_000,
+};
 
 /**
  * How much is dropped on each side of a cut, after scrubbing: no pattern recognises half a secret, or one that has lost its

@@ -3,6 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import { clusterTools } from '../support/cluster-tools.ts';
 import { someCalls } from '../support/combinations.ts';
+import { HomeLab } from '../support/home-lab.ts';
 import { labWithNotes, PASSWORDS, passwordsIn } from '../support/lab-with-notes.ts';
 import { linesOf } from '../support/read-answer.ts';
 
@@ -20,6 +21,7 @@ const FOR_NOTES = [
   ['list_guests', { fields: ['vmid', 'description'] }],
   ['list_guests', { where: ['notes~accounting'] }],
   ['list_guests', { by: 'notes' }],
+  ['list_guests', { by: 'node', where: ['notes~accounting'] }],
   ['list_guests', { list: 'disks', fields: ['key', 'notes'] }],
 ];
 const NEAR_NOTES = [
@@ -82,6 +84,28 @@ describe('a log', () => {
     expect((await labWithNotes().ask('get_task', { upid, lines: 2 })).text).toContain('TASK ERROR: no such volume');
   });
 
+  test.each(['qmconfig', 'qmtunnel'])('of a running %s task has no notes at its end', async (type) => {
+    const lab = labWithNotes();
+    lab.addTask(type, 100, 60, 'running');
+    lab.responses['/nodes/{node}/tasks/{upid}/status'] = { ...lab.tasks[0], status: 'running' };
+    const ask = async () => (await lab.ask('get_task', { upid: lab.tasks[0].upid, lines: 5 })).text;
+    expect(passwordsIn(await ask())).toEqual([]);
+    expect((await ask()).match(/notes withheld/g)).toHaveLength(4);
+    lab.notes = true;
+    expect(passwordsIn(await ask())).toEqual(['taskBelow']);
+  });
+
+  test.each([
+    ['look like a result', ['update VM 100: -description see below', 'TASK OK, said bassoon', 'TASK OK']],
+    ['name the option', ['update VM 100: -description bassoon, not -description x', 'TASK OK']],
+    ["are a container's", ['update CT 101: -description bassoon', 'TASK OK']],
+  ])('has no notes that %s', async (_, lines) => {
+    const lab = labWithNotes();
+    lab.responses['/nodes/{node}/tasks/{upid}/log'] = lines.map((t, at) => ({ n: at + 1, t }));
+    const { text } = await lab.ask('get_task', { upid, lines: 5 });
+    expect([passwordsIn(text), text.match(/TASK OK/g)]).toEqual([[], ['TASK OK']]);
+  });
+
   test('of a change without notes stays whole', async () => {
     const lab = labWithNotes();
     const lines = ['update VM 100: -delete description', 'Formatting the disk', 'TASK OK'];
@@ -123,6 +147,52 @@ test.each([
     const { structured } = await lab.ask('list_guests', { where: [condition] }, { form: 'structured' });
     expect(structured.guests.map(({ vmid }) => vmid)).toEqual(vmids);
   }
+});
+
+describe('notes with a key in a link', () => {
+  const KEY = '1BxiMVs0XRA5nFMdKvBdBZjgmUUqptlbs74OgvE2upms';
+  const description = `For accounting: <a href="https://wiki.example.com/payroll">wiki</a>, https://docs.example.com/d/${KEY}/edit`;
+
+  function labWithLink(notes: boolean) {
+    const lab = Object.assign(new HomeLab(), { notes });
+    lab.addGuest(100, { config: { description } });
+    lab.addGuest(101, { type: 'lxc', config: { description } });
+    lab.addGuest(102);
+    lab.responses = { '/cluster/options': { description }, '/nodes/{node}/config': { description } };
+    return lab;
+  }
+
+  test.each([
+    ['notes~accounting', [100, 101]],
+    ['notes~payroll', [100, 101]],
+    ['notes!~walrus', [100, 101, 102]],
+  ])('where=%s finds %j', async (condition, vmids) => {
+    for (const notes of [false, true]) {
+      const { structured } = await labWithLink(notes).ask('list_guests', { where: [condition] }, { form: 'structured' });
+      expect([structured.guests.map(({ vmid }) => vmid), structured.coverage]).toEqual([vmids, 'complete']);
+    }
+  });
+
+  test("a deep search finds the link's id", async () => {
+    const { text } = await labWithLink(false).ask('search_inventory', { query: KEY, deep: true });
+    expect(text.match(/\tnotes$/gm)).toHaveLength(2);
+  });
+
+  test.each(FOR_NOTES)('%s %j shows them without the key, once that is allowed', async (tool, args) => {
+    const said = JSON.stringify(await labWithLink(true).ask(tool, args, { form: 'structured', withBareValues: true }));
+    expect(said).not.toContain(KEY);
+    if (args.where === undefined) expect(said).toContain('https://docs.example.com/d/');
+  });
+});
+
+test("a caller's own token sees no more notes than the owner allows", async () => {
+  const showsNotes = async (lab) => {
+    const { runtime } = lab.start();
+    const session = runtime.sessionFor(undefined, 'ann@pve!own', '00000000-0000-4000-8000-000000000001', 'ann');
+    await runtime.close();
+    return session.showsNotes;
+  };
+  expect([await showsNotes(labWithNotes()), await showsNotes(allowing())]).toEqual([false, true]);
 });
 
 test('a program gets no bare value for withheld notes', async () => {

@@ -17,11 +17,15 @@ import {
 
 const TASKS: EndpointRules = { logText: new Set(['status', 'exitstatus']) };
 const LOG: EndpointRules = { logText: new Set(['t', 'msg']) };
+const GUEST_CONFIG: EndpointRules = { description: 'notes' };
 const REPLICATION: EndpointRules = { logText: new Set(['error']) };
 
 /** The endpoints whose fields need more than the general rules of `src/redact/`. In a path, `{}` stands for a parameter. */
 export const redaction = redactionRules([
   // Guests
+  ['/nodes/{}/qemu/{}/config', GUEST_CONFIG],
+  ['/nodes/{}/lxc/{}/config', GUEST_CONFIG],
+  ['/nodes/{}/{}/{}/pending', GUEST_CONFIG],
   ['/nodes/{}/qemu/{}/cloudinit/dump', { text: 'cloud-init' }],
   ['/nodes/{}/qemu/{}/agent/file-read', { fields: fields(['content', secret]) }],
   ['/nodes/{}/qemu/{}/agent/exec-status', { fields: fields(['out-data', secret], ['err-data', secret]) }],

@@ -37,8 +37,8 @@ function notes(description: string): unknown {
   return redactPve('/nodes/{node}/qemu/{vmid}/config', { data: { description } }).value.data;
 }
 
-test("so is a link in a guest's notes", () => {
-  expect(notes(PING)).toEqual({ description: PING.replace(KEY, '[redacted]') });
+test("a link in a guest's notes stays whole until they are shown", () => {
+  expect(notes(PING)).toEqual({ description: PING });
 });
 
 const SIGNATURE = filled('{b62:30}+{b62:30}/{b62:30}==', 1);

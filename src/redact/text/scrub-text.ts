@@ -222,6 +222,16 @@ const FREE_TEXT_SCRUBBERS = [
   scrubNearLabels,
 ];
 
+const SEARCHED_NOTES_SCRUBBERS = FREE_TEXT_SCRUBBERS.filter((scrub) => scrub !== scrubWebAddresses);
+
+/**
+ * Scrubs a guest's notes for a search, and keeps their links whole. With the id in a link to a runbook hidden, no search could say
+ * that a word isn't in them. Notes that are shown need {@link scrubFreeText} too.
+ */
+export function scrubSearchedNotes(notes: string): Scrubbed {
+  return scrubVisible(notes, (visible) => applyScrubbers(visible, SEARCHED_NOTES_SCRUBBERS));
+}
+
 /** Applies several scrubbers in turn. With none, it still removes obvious secrets. */
 export function combineScrubbers(scrubbers: readonly Scrubber[]): Scrubber {
   const [first = createScrubber([]), ...others] = new Set(scrubbers);

@@ -13,10 +13,12 @@ test.each([
     `one\nhttps://a.example/${KEY}\nhttps://b.example/${KEY}/fail`,
     'one\nhttps://a.example/[redacted]\nhttps://b.example/[redacted]/fail',
   ],
+  [`ping_https://hc.example.com/${KEY}`, 'ping_https://hc.example.com/[redacted]'],
+  [`https:\\/\\/hc.example.com\\/${KEY}`, 'https:\\/\\/hc.example.com\\/[redacted]'],
   ['copied to //ann%Maple-Snow-17@nas/scans', 'copied to //[redacted]@nas/scans'],
   ['through ann%Maple-Snow-17@proxy.lan:3128', 'through [redacted]@proxy.lan:3128'],
 ])('the key in %j is hidden in any text', (text, shown) => {
-  expect(scrubFreeText(text).text).toBe(shown);
+  expect(scrubFreeText(text)).toEqual({ text: shown, redacted: shown.split('[redacted]').length - 1 });
   expect(scrubFreeText(shown)).toEqual({ text: shown, redacted: 0 });
 });
 

@@ -105,7 +105,7 @@ export function scrubLoggedUrls(line: string): Scrubbed {
   ]);
 }
 
-const WEB_ADDRESS = /\bhttps?:\\?\/\\?\/[^\s"'<>]+/gi;
+const WEB_ADDRESS = /https?:\\?\/\\?\/[^\s"'<>]+/gi;
 
 /**
  * Hides the keys in the URLs that begin with `http://` or `https://`. Outside a log nothing else counts, because a volume such as

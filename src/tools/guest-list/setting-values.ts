@@ -10,8 +10,10 @@ import { propertiesOf } from '../../api/lenient.ts';
 import { defaultCpuType, defaultValues } from '../../pve/guests/config-defaults.ts';
 import { type GuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 import { REDACTED } from '../../redact/marker.ts';
+import { oneLine, repairMojibake } from '../../redact/plain-text.ts';
+import { scrubSearchedNotes } from '../../redact/text/scrub-text.ts';
 import { isKey, type SettingLine } from '../common/match-settings.ts';
-import { shortNotes } from '../guests/short-notes.ts';
+import { MAX_NOTES_CHARS, shortNotes, withoutHtml } from '../guests/short-notes.ts';
 import { byDefault, type GuestFacts, type GuestValue, known, NOT_APPLICABLE, NOT_SET, UNSET } from './guest-value.ts';
 
 /**
@@ -58,12 +60,13 @@ export function vcpusOf(config: GuestConfig): GuestValue {
 }
 
 /**
- * The cell has a shortened text, and a condition also searches the full notes. It doesn't if the cell hides a secret: some
- * secrets are recognised only once the HTML around them is gone, so the full notes may still have them.
+ * A condition searches the notes' words, and also their HTML. It leaves out the HTML if the words hide a secret: some secrets are
+ * recognised only once the HTML around them is gone, so the full notes may still have them.
  */
 export function notesOf({ notes }: GuestConfig, { showsNotes }: GuestFacts): GuestValue {
   if (notes === undefined) return UNSET;
-  const shown = shortNotes(notes);
-  const value = { ...known(shown), lines: shown.includes(REDACTED) ? [] : [notes] };
-  return showsNotes === true ? value : { ...known('not shown'), withheld: value };
+  const words = oneLine(scrubSearchedNotes(repairMojibake(withoutHtml(notes))).text, MAX_NOTES_CHARS);
+  const searched = { ...known(words), lines: words.includes(REDACTED) ? [] : [notes] };
+  const cell = showsNotes === true ? shortNotes(notes) : undefined;
+  return cell === words ? searched : { ...known(cell ?? 'not shown'), withheld: searched };
 }

@@ -7,8 +7,13 @@ const HTML_TAG =
   /<\/?(?:a|b|br|center|code|div|em|font|h[1-6]|hr|i|img|li|ol|p|pre|small|span|strong|table|tbody|t[dhr]|thead|u|ul)(?:\s[^<>]*)?\/?>/gi;
 const ENTITIES: Readonly<Record<string, string>> = { '&nbsp;': ' ', '&amp;': '&', '&lt;': '<', '&gt;': '>', '&quot;': '"' };
 
-/** Shortens a guest's notes to one line of their words. Installation scripts fill notes with kilobytes of HTML. */
+/** Shortens a guest's notes to one line of their words. */
 export function shortNotes(notes: string): string {
+  return lineOf(withoutHtml(notes), MAX_NOTES_CHARS);
+}
+
+/** Installation scripts fill notes with kilobytes of HTML. */
+export function withoutHtml(notes: string): string {
   const words = notes.replace(HTML_TAG, ' ').replace(/&\w+;/g, (entity) => ENTITIES[entity] ?? entity);
-  return lineOf(words.replace(/[^\S\n]+/g, ' ').trim(), MAX_NOTES_CHARS);
+  return words.replace(/[^\S\n]+/g, ' ').trim();
 }
