@@ -39,3 +39,9 @@ test('a large group hides neither its alarms nor another group, and counts what 
   expect([named[0], named.at(-1), named.length]).toEqual(['1399', '1', 16]);
   expect(toText(drawn)).toMatch(/15 of 400.*385 more.*285 of 400.*100 more not shown/);
 });
+
+test("says what wasn't checked, and leaves out the answer's other notes", () => {
+  const notes = ['Storage nas is full.', 'Not checked: disks on passed-through devices.'];
+  const text = toText(drawnAt('backups', { Backups: { guests: columns({ ...FRESH, vmid: 100 }), notes } }));
+  expect(notes.map((note) => text.includes(note))).toEqual([false, true]);
+});

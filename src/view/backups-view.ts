@@ -1,5 +1,6 @@
 /** The "Backups" view: a strip of days for each guest or node, beside the backup jobs and the backups of deleted guests. */
 
+import { LABELS } from '../answer/text-lines.ts';
 import { formatDuration, thousands } from '../answer/units.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { DAY } from '../util/time/durations.ts';
@@ -15,6 +16,7 @@ import {
   type Row,
   rows,
   text,
+  texts,
   time,
 } from './answers.ts';
 import { type BackupGroup, groupWorstFirst } from './backup-groups.ts';
@@ -73,9 +75,12 @@ export function backupsBody(context: ViewContext, replies: Replies): Element {
         historyByNode(context, guests, alarms, now),
       ]
     : historyByGuest(context, guests, alarms, now);
+  const notChecked = texts(answer ?? {}, 'notes').map((note) => note.startsWith(LABELS.notChecked) && footnote(note));
   return h(
     'div.with-aside',
-    answer === undefined ? placeholderPart(context, 'Guests', replies['Backups']) : h('div', days, sourceNote(guests)),
+    answer === undefined
+      ? placeholderPart(context, 'Guests', replies['Backups'])
+      : h('div', days, sourceNote(guests), notChecked),
     h('aside', jobsPart(context, replies['Jobs'], now), orphansPart(context, answer)),
   );
 }

@@ -5,7 +5,7 @@ import { type Office, openOffice } from './office.ts';
 
 let audit: Office;
 beforeAll(async () => {
-  audit = await openOffice('audit');
+  audit = await openOffice('audit', { notes: true });
 });
 afterAll(() => audit.close());
 

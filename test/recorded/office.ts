@@ -15,13 +15,13 @@ export interface Office extends Pick<Harness, 'runtime' | 'session' | 'call' | '
  * Opens the recorded cluster "office" with one of its tokens, at the time of the recording. Closing it fails if a request had no
  * recording, because the answers would then rest on an invented error.
  */
-export async function openOffice(token: 'admin' | 'audit' | 'pool' | 'two' = 'audit'): Promise<Office> {
+export async function openOffice(token: 'admin' | 'audit' | 'pool' | 'two' = 'audit', { notes = false } = {}): Promise<Office> {
   const now = (): number => OFFICE_AT * 1000;
   const server = await startReplayServer({ now });
   const { id, secret } = server.token(`office-${token}`);
   const tls = { verify: true, caPem: server.ca, fingerprints: [] };
   const cluster = { name: 'office', urls: [server.url], tokenId: id, tokenSecret: new Secret(secret), tls, timeoutMs: 30_000 };
-  const runtime = createRuntime(settingsFor(cluster), clockShowing(now));
+  const runtime = createRuntime({ ...settingsFor(cluster), notes }, clockShowing(now));
   const session = runtime.session();
   return {
     server,

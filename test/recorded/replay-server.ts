@@ -146,7 +146,7 @@ export function answerGet(role: RecordedRole, path: string, query: QueryValues, 
   const set = loadRecordings(role);
   const exact = set.find(path, query);
   if (exact && refusesPreview && role === 'mill' && path === '/cluster/resources')
-    return fromRecording(withArchivesWritten(exact));
+    return fromRecording({ ...exact, body: withArchivesWritten(exact.body) });
   if (exact) return fromRecording(exact);
   const { release } = clusterOf(role);
   const matched = matchTemplate(release, path);
@@ -159,9 +159,8 @@ export function answerGet(role: RecordedRole, path: string, query: QueryValues, 
 }
 
 /** The mill's archives were sparse files, so `nas` reports 40 MiB in use. Real ones would take 250 GiB, as their logs say. */
-function withArchivesWritten(recording) {
-  const data = recording.body.data.map((row) => (row.storage === 'nas' ? { ...row, disk: 250 * 2 ** 30 } : row));
-  return { ...recording, body: { data } };
+export function withArchivesWritten(resources) {
+  return { ...resources, data: resources.data.map((row) => (row.storage === 'nas' ? { ...row, disk: 250 * 2 ** 30 } : row)) };
 }
 
 function fromRecording({ status, reason, body }: { status: number; reason: string; body: unknown }): Answer {

@@ -4,7 +4,7 @@ import { stubCall } from '../../../test/support/stub-call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { parseInventory } from '../../pve/inventory/parse-inventory.ts';
 import { parseIncludedVolumes } from './job-volumes.ts';
-import { readLeftOut } from './read-left-out.ts';
+import { readLeftOut, readOtherVms } from './read-left-out.ts';
 
 const timeout = new ApiError('timeout', 'No answer.');
 
@@ -69,6 +69,9 @@ test.each([
       : { children: [{ id: 100, type: 'qemu', children }] },
   );
   const inventory = parseInventory([{ type: 'node', node: 'pve1', status: 'online' }]);
-  const { data: leftOut } = await readLeftOut(call, inventory, [guest(), guest({ vmid: 101 })], [job()], []);
+  const guests = [guest(), guest({ vmid: 101 })];
+  const { data: byJobs } = await readLeftOut(call, inventory, guests, [job()], []);
+  const others = await readOtherVms(call, inventory, { selected: guests, saved: guests }, { leftOut: byJobs, definitions: [] });
+  const leftOut = new Map([...byJobs, ...others.data]);
   expect(judge({ backups: [backup(H)], leftOut })).toMatchObject({ state: 'incomplete', leftOut: { bootDevice: 'usb0' } });
 });

@@ -2,14 +2,14 @@
  * Reads which volumes the guests' backups leave out.
  *
  * Say that a job's list of volumes shows `101:mp0` as not included. That list has neither sizes nor paths, so the container's
- * configuration is read next. A VM's is read even if its job leaves nothing out, because no job lists a passed-through device.
+ * configuration is read next. No job lists a passed-through device, so `readOtherVms` reads the remaining VMs' at the end.
  *
  * In the resulting `LeftOut`, `volumes` are all that backups leave out, `data` are those of them that matter, and `included` are
  * the ones that are saved. `loss` says what a restore would lose.
  */
 
 import { shortList } from '../../answer/units.ts';
-import { capFor } from '../../api/call.ts';
+import { capFor, withTimeoutUnlessReport } from '../../api/call.ts';
 import { eachGuest, fanOut } from '../../api/fan-out.ts';
 import { capGaps, notCheckedGaps } from '../../api/make-gaps.ts';
 import { type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
@@ -19,6 +19,7 @@ import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import type { ConfigScan } from '../../pve/guests/config-scan.ts';
 import { type Guest, type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
 import type { BackupHistory } from './history/history.ts';
 import { guestsWithMounts, parseIncludedVolumes } from './job-volumes.ts';
 import { isScratchPath, type LeftOut, leftOutByConfig, NOTHING_LEFT_OUT } from './left-out.ts';
@@ -68,13 +69,8 @@ export async function readLeftOut(
     byJobs.set(vmid, { ...NOTHING_LEFT_OUT, isUnread: true });
 
   // Then read the configurations, whose result replaces the jobs'.
-  const onlineGuests = guests.filter(({ node }) => isOnline(nodes, node));
-  const guestsToRead = onlineGuests.filter(({ vmid }) => needsConfig(byJobs.get(vmid)));
-  // The other VMs in jobs can lack only what is on a device. They are read if all fit within the limit.
-  const otherVms = onlineGuests.filter((vm) => isSavedVm(vm, byJobs.get(vm.vmid)) && !needsConfig(byJobs.get(vm.vmid)));
-  const readsOtherVms = guestsToRead.length + otherVms.length <= MAX_CONFIGS;
-  const guestsWithinLimit = [...guestsToRead.slice(0, capFor(call, MAX_CONFIGS)), ...(readsOtherVms ? otherVms : [])];
-  const configs = await eachGuest(call, guestsWithinLimit, readRunningConfig);
+  const guestsToRead = guests.filter(({ vmid, node }) => isOnline(nodes, node) && needsConfig(byJobs.get(vmid)));
+  const configs = await eachGuest(call, guestsToRead.slice(0, capFor(call, MAX_CONFIGS)), readRunningConfig);
   const guestsWithConfig = configs.results.map(({ item: guest, data: config }) => ({
     guest,
     config: withSkippedVolumes(config, guest, excludedPaths),
@@ -86,7 +82,6 @@ export async function readLeftOut(
     configs.gaps,
     nodePatterns,
     byConfigs,
-    uncheckedDeviceGaps(!readsOtherVms && otherVms.length > 0, `select at most ${MAX_CONFIGS} guests, as with node= or vmid=`),
     capGaps(
       guestsToRead.length > capFor(call, MAX_CONFIGS),
       'the other guests',
@@ -100,9 +95,33 @@ function needsConfig({ volumes, included, isUnread }: LeftOut = NOTHING_LEFT_OUT
   return isUnread === true || volumes.length > 0 || included?.length === 0;
 }
 
-/** `included` is set only for a guest that a job has listed. */
-function isSavedVm({ type, template }: Guest, leftOut: LeftOut | undefined): boolean {
-  return type === 'qemu' && !template && leftOut?.included !== undefined;
+/**
+ * Reads what backups leave out of the VMs that `readLeftOut` had no reason to read, such as the disks on a passed-through
+ * controller. Call it last: it takes a request for each VM, and no other verdict must lack time for that.
+ *
+ * @param selected all guests that were asked about, whose number decides whether any are read
+ * @param saved those on this page that have a job or a backup
+ */
+export async function readOtherVms(
+  call: Call,
+  { nodes }: Inventory,
+  { selected, saved }: { readonly selected: readonly Guest[]; readonly saved: readonly Guest[] },
+  {
+    leftOut,
+    definitions,
+  }: { readonly leftOut: ReadonlyMap<number, LeftOut>; readonly definitions: readonly StorageDefinition[] },
+): Promise<Reading<ReadonlyMap<number, LeftOut>>> {
+  const isVm = ({ type, template, node }: Guest): boolean => type === 'qemu' && !template && isOnline(nodes, node);
+  const vms = saved.filter((guest) => isVm(guest) && !needsConfig(leftOut.get(guest.vmid)));
+  const advice = `select at most ${MAX_CONFIGS} VMs, as with node= or vmid=`;
+  if (selected.filter(isVm).length > MAX_CONFIGS) return withGaps(new Map(), uncheckedDeviceGaps(vms.length > 0, advice));
+  const limitedCall = withTimeoutUnlessReport(call, LIMIT_MS.optionalPart);
+  const { results, byItem } = await eachGuest(limitedCall, vms, readRunningConfig);
+  const configs = results.map(({ item, data }) => ({ guest: item, config: data }));
+  const byConfigs = await readLeftOutByConfigs(call, configs, definitions);
+  const unread = vms.filter((vm) => !byItem.has(vm)).map(({ vmid }) => vmid);
+  const unreadGaps = uncheckedDeviceGaps(unread.length > 0, `the configuration of ${shortList(unread)} wasn't read`);
+  return withGaps(byConfigs.data, byConfigs, unreadGaps);
 }
 
 /** The guests keep their states, and the answer's last line says what those don't cover. */
@@ -165,6 +184,6 @@ export async function readLeftOutByConfigs(
   const unknown = examined.filter(({ areAllKnown }) => !areAllKnown).map(({ vmid }) => vmid);
   return withGaps(
     new Map(examined.map(({ vmid, config, keys }) => [vmid, leftOutByConfig(config, definitions, keys)])),
-    uncheckedDeviceGaps(unknown.length > 0, `the class of a PCI device of ${shortList(unknown)} couldn't be read`),
+    uncheckedDeviceGaps(unknown.length > 0, `a PCI device of ${shortList(unknown)} couldn't be identified`),
   );
 }

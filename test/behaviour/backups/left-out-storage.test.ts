@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { HomeLab } from '../../support/home-lab.ts';
+import { linesOf } from '../../support/read-answer.ts';
 
 const JSON_FORM = { form: 'structured' };
 const PCI = '/nodes/{node}/hardware/pci';
@@ -10,11 +11,13 @@ const CARDS = [
   { id: '0000:02:00.0', class: '0x010802' },
   { id: '0000:03:00.0', class: '0x030000' },
   { id: '0000:03:00.1', class: '0x040300' },
+  { id: '0000:04:00.0', class: '0x060400' },
+  { id: '0000:04:00.1', class: '0x010601' },
 ];
 
 function labWith(config, guestCount = 2) {
   const lab = new HomeLab();
-  lab.addGuest(100, { config });
+  lab.addGuest(100, { config, row: { maxmem: (config.memory ?? 2048) * 2 ** 20 } });
   for (let vmid = 101; vmid < 100 + guestCount; vmid += 1) lab.addGuest(vmid);
   const volumesOf = ({ vmid, config: settings }) =>
     Object.entries(settings)
@@ -43,6 +46,9 @@ const SMALL_DISK = { scsi1: 'tank:vm-100-disk-1,backup=0,size=4G' };
 
 describe.each([
   ['a small disk with backup=0', SMALL_DISK, 'scsi1'],
+  ['a read-only disk', { scsi1: 'tank:vm-100-disk-1,backup=0,ro=1,size=400G' }, 'scsi1'],
+  ['a disk the size of its memory', { memory: 65_536, scsi1: 'tank:vm-100-disk-1,backup=0,size=64G' }, 'scsi1'],
+  ['a card of which one function is a controller', { hostpci0: '04:00' }, 'hostpci0'],
   ['a controller', { hostpci0: '0000:01:00.0,pcie=1' }, 'hostpci0'],
   ['an NVMe drive beside a graphics card', { hostpci0: '03:00', hostpci1: 'pcie=1,host=02:00' }, 'hostpci1'],
   ['a mapped controller', { hostpci0: 'mapping=hba' }, 'hostpci0'],
@@ -64,6 +70,18 @@ describe.each([
 test("a VM whose boot disk is left out can't be restored in full", async () => {
   const { summary } = await coverageOf(labWith({ ...SMALL_DISK, boot: 'order=scsi1' }), { vmid: 100 });
   expect(summary).toContain("can't be restored in full");
+});
+
+test('a VM that boots from the network, and has only a controller, still has a fresh backup', async () => {
+  const lab = labWith({ hostpci0: '01:00', boot: 'order=net0', scsi0: 'none,media=cdrom' });
+  lab.responses['/cluster/backup/{id}/included_volumes'].children[0].children = [];
+  expect((await coverageOf(lab, { vmid: 100 })).summary).toContain('has a fresh backup, which leaves out hostpci0');
+});
+
+test('the backup of a VM in no job lacks its controller too', async () => {
+  const lab = labWith({ hostpci0: '01:00' });
+  lab.jobs = [];
+  expect((await coverageOf(lab, { vmid: 100 })).row).toMatchObject({ state: 'no-job', excluded: ['hostpci0'] });
 });
 
 test('get_guest names the device, which no finding does', async () => {
@@ -96,6 +114,24 @@ describe("where devices aren't examined, the state stays and one note says so:",
 
   test("with a mapping that the token can't see", async () => {
     expect(await coverageOf(labWith({ hostpci0: 'mapping=other' }), {})).toMatchObject(stays);
+  });
+
+  test('with a second device that the node lacks', async () => {
+    expect(await coverageOf(labWith({ hostpci0: '03:00', hostpci1: '09:00' }), {})).toMatchObject(stays);
+  });
+
+  test('in get_guest too', async () => {
+    expect(linesOf((await labWith({ hostpci0: '09:00' }).ask('get_guest', { vmid: 100 })).text, 'Not checked').join()).toContain(
+      'passed-through',
+    );
+  });
+
+  test('with configurations so slow that they would use up the time of the other reads', async () => {
+    const lab = labWith({}, 90);
+    lab.takes = ({ path }) => (path.endsWith('/pending') ? 700 : 0);
+    const slow = await coverageOf(lab, { limit: 100, fields: ['vmid', 'state'] });
+    expect(slow).toMatchObject({ ...stays, problems: [] });
+    expect(slow.guests.map(({ state }) => state)).toEqual(Array(90).fill('covered'));
   });
 
   test('with over 100 guests, whose configurations are then not read', async () => {

@@ -39,6 +39,8 @@ describe('a logged archive of 21 GiB', () => {
   test.each([
     ['.zst', 2 ** 21],
     ['.zst', 10 * GIB],
+    ['.gz', 10 * GIB],
+    ['.lzo', 10 * GIB],
     ['', GIB],
   ])('that ends in %j may be gone if its storage holds %d bytes', async (ending, used) => {
     backUp(ending);
@@ -56,6 +58,22 @@ describe('a logged archive of 21 GiB', () => {
     setUse(used);
     expect(await state()).toBe('covered');
     expect(await findings()).toEqual([]);
+  });
+
+  test('is the reason for the doubt, and not a disk that is left out', async () => {
+    guest.savesData = false;
+    backUp('.zst');
+    setUse(2 ** 21);
+    expect((await world.ask('check_backup_coverage', { vmid: 101 })).summary).toMatch(/restored: its backups on nas may be gone/);
+    expect(await findings()).toHaveLength(1);
+  });
+
+  test("is compared with its own node's storage", async () => {
+    job.storage = world.local;
+    backUp('.zst');
+    const withUse = (one) => (one.storage === 'local' ? { ...one, disk: one.node === 'n1' ? 30 * GIB : 2 ** 21 } : one);
+    world.override = (path) => (path === '/cluster/resources' ? responseOf(world, path, {}).map(withUse).reverse() : undefined);
+    expect(await state()).toBe('covered');
   });
 
   test("isn't doubted by the figures of a storage that is off between backups", async () => {

@@ -200,6 +200,7 @@ test('raw=true keeps the order of lxc lines, and notes stay opt-in and delimited
     ['lxc.mount.entry', '/srv/a mnt/a none bind'],
   ];
   const lab = labWith({ type: 'lxc', config: { swap: 0, lxc, description: 'Ask Ops first' } });
+  lab.notes = true;
   const { structured } = await lab.ask('get_guest_config', { vmid: 100, raw: true }, { form: 'structured' });
   expect(structured.lines.map(({ key, value }) => [key, value])).toEqual([['swap', '0'], ...lxc]);
   expect(JSON.stringify(structured)).not.toContain('Ask Ops');

@@ -70,7 +70,7 @@ async function holds<T>(worlds: fc.Arbitrary<T>, agree: (world: T) => Promise<bo
   expect(met).toEqual(new Set([true, false]));
 }
 
-test('a backup is incomplete exactly if check_health warns of an excluded disk', () =>
+test('a backup is incomplete exactly if it lacks a disk, and check_health warns exactly of a large one', () =>
   holds(fc.array(fc.record({ gib: fc.constantFrom(1, 4, 32, 400), saved: fc.boolean() }), { maxLength: 3 }), async (extra) => {
     const disks = [{ gib: 32, saved: true }, ...extra].map(({ gib, saved }, i) => [
       `scsi${i}`,
@@ -79,7 +79,8 @@ test('a backup is incomplete exactly if check_health warns of an excluded disk',
     configure({ boot: 'order=scsi0', ...Object.fromEntries(disks) }, 'running');
     const coverage = await ask('check_backup_coverage', { vmid: VMID });
     const isFound = (await troubles('B13')).length > 0;
-    expect(coverage.rows('guests')).toMatchObject([{ state: isFound ? 'incomplete' : 'covered' }]);
+    expect(coverage.rows('guests')).toMatchObject([{ state: extra.every(({ saved }) => saved) ? 'covered' : 'incomplete' }]);
+    expect(isFound).toBe(extra.some(({ gib, saved }) => !saved && gib > 16));
     return isFound;
   }));
 

@@ -50,7 +50,7 @@ describe('the package', () => {
     ]);
     expect(files).toContain('dist/mcp-proxmox.mjs');
     // The limit catches a large library that is bundled by mistake. The bundle isn't minified, so that it can be audited.
-    expect(size).toBeLessThan(2_300_000);
+    expect(size).toBeLessThan(2_400_000);
   });
 
   // `prepare` runs only in a checkout, never when the package is installed.

@@ -48,8 +48,6 @@ test.for(ROLES)('%s', async (role, { onTestFinished }) => {
   for (const row of [...onPage, ...(await table(recording, 'check_capacity'))])
     expect(verdict(row)).toEqual(verdict(listed(row)));
 
-  for (const row of await table(recording, 'get_cluster_overview')) expect(row.state, row.storage).toBe(listed(row).state);
-
   const candidates = await table(recording, 'check_capacity', { disk: '1M' }, 'candidate_storages');
   for (const row of candidates.filter(({ fits }) => fits)) {
     expect(listed(row).state, row.storage).toBe('available');

@@ -1,9 +1,6 @@
 /**
  * Compares a logged archive with what its storage holds now. If last night's log says that 21 GiB were written to `nas`, and `nas`
  * uses 2 MiB, its disk has been emptied or swapped.
- *
- * Limit: if a storage's `dump` folder is a file system of its own, the storage's use doesn't count the archives, and a large one
- * is doubted too.
  */
 
 import type { Inventory } from '../../../pve/inventory/inventory.ts';
