@@ -156,6 +156,23 @@ describe('JSON files', () => {
 });
 
 describe('TOML files', () => {
+  it("gives an inline table no trailing comma, which TOML 1.0 forbids, although one of the user's arrays has it", () => {
+    const before = 'notify = [\n  "x",\n]\n\n[mcp_servers.proxmox]\ncommand = "old"\n';
+    const { text } = merge('codex', before, { demo: false, secretBy: 'env', values: { PROXMOX_URL: 'https://pve' } });
+    expect(text).toContain('notify = [\n  "x",\n]');
+    expect(text).toMatch(/^env = \{.*" \}$/m);
+  });
+
+  it.each([
+    ['its last variable', '[mcp_servers.proxmox.env]\nPROXMOX_URL = "https://pve"'],
+    ['its last key', 'env_vars = ["PROXMOX_TOKEN_SECRET"]'],
+  ])('keeps the comments below an entry that loses %s', (_, last) => {
+    const below = '# [mcp_servers.off]\n# command = "x"\n\n# about other\n[mcp_servers.other]\ncommand = "x"\n';
+    const { text } = merge('codex', `[mcp_servers.proxmox]\ncommand = "old"\nargs = []\n${last}\n\n${below}`);
+    expect(text).not.toContain('PROXMOX_');
+    expect(text.slice(-below.length)).toBe(below);
+  });
+
   const text = [
     'model = "x" # [mcp_servers.proxmox]',
     'notes = """',

@@ -81,7 +81,8 @@ function appendToml(text: string, tables: string): string {
 
 function patchToml(text: string, document: Fields): string {
   try {
-    return patch(text, document);
+    // The library would copy an array's trailing comma into an inline table, where TOML 1.0 allows none.
+    return patch(text, document, { trailingComma: false });
   } catch {
     // The library's own message quotes the file, which may hold secrets.
     throw new TypeError(NOT_EDITABLE);
@@ -114,7 +115,9 @@ function withUsersSettings(entry: ClientSnippet['entry'], earlierEntry: Fields):
   const without = (from: Fields, keys: readonly string[]): Fields =>
     Object.fromEntries(Object.entries(from).filter(([key]) => !keys.includes(key)));
   const env = { ...without(asRecord(earlierEntry['env']) ?? {}, listReplacedVariables(entry)), ...entry.env };
-  return { ...entry, ...without(earlierEntry, LAUNCH_KEYS), ...(Object.keys(env).length === 0 ? {} : { env }) };
+  // An `env` that becomes empty stays. Removing a table from TOML would also remove the comments below it.
+  const hasEnv = 'env' in earlierEntry || Object.keys(env).length > 0;
+  return { ...entry, ...without(earlierEntry, LAUNCH_KEYS), ...(hasEnv ? { env } : {}) };
 }
 
 /** Lists the variables of the connections that the entry defines. A settings file or the demo defines both. */
