@@ -5,8 +5,8 @@
  * dropped. It is kept if a fresh backup or a second copy was looked for and not found, because `usb` might hold one.
  */
 
-import { asComplete } from '../../answer/weigh-gaps.ts';
-import { clausesOf, coverageOf, type Gaps, mergeGaps, NO_GAPS, type ReadProblem } from '../../api/reading.ts';
+import { asComplete, countReasons } from '../../answer/weigh-gaps.ts';
+import { coverageOf, type Gaps, mergeGaps, NO_GAPS, type ReadProblem } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { hiddenDetails } from '../../pve/storage/read-backups.ts';
 import type { GuestCoverage } from './coverage.ts';
@@ -59,6 +59,6 @@ function concernsGuest(
 /** Keeps only the relevant problems. If nothing is missing then, the data counts as complete. */
 function keepProblems(gaps: Gaps, isRelevant: (problem: ReadProblem) => boolean): Gaps {
   const problems = gaps.problems.filter(isRelevant);
-  const isNothingMissing = problems.length === 0 && gaps.hidden.length === 0 && clausesOf(gaps).length === 0;
+  const isNothingMissing = countReasons({ ...gaps, problems }) === 0;
   return isNothingMissing && coverageOf(gaps) === 'partial' ? asComplete(gaps) : { ...gaps, problems };
 }

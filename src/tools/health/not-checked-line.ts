@@ -9,15 +9,20 @@
 import { formatDuration, inSentence } from '../../answer/units.ts';
 import { clearerName } from '../../answer/unread-words.ts';
 import type { ExpectedGap } from '../../api/reading.ts';
-import { type CheckGap, isInapplicable, isUnexpectedGap, standingOf } from '../../health/engine/missing-data.ts';
+import {
+  type CheckGap,
+  isInapplicable,
+  isLeftToCheckHealth,
+  isUnexpectedGap,
+  lacksPrivilege,
+  standingOf,
+} from '../../health/engine/missing-data.ts';
 import { UNKNOWN_RULES } from '../../health/run/check-gaps.ts';
 import { INVENTORY, missingDataNames, namePartOf } from '../../health/run/data-names.ts';
 import type { TokenScope } from '../../pve/inventory/token-scope.ts';
 import { unique } from '../../util/collections/unique.ts';
 
 export const OUTSIDE_SCOPE = 'the rest of the cluster';
-const lacksPrivilege = ({ cause }: CheckGap): boolean => cause === 'denied';
-const isLeftToCheckHealth = ({ cause }: CheckGap): boolean => cause === 'not-in-overview';
 
 /** @param tokenScope set if the token is limited to some pools or guests */
 export function listNotChecked(checkGaps: readonly CheckGap[], tokenScope: TokenScope | undefined): readonly ExpectedGap[] {

@@ -8,7 +8,7 @@ import type { Problem } from '../../findings/causes.ts';
 import type { FindingGroup } from '../../findings/groups.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import { guestsToScan } from '../../health/engine/guests-in-scope.ts';
-import { sparesLargeCluster } from '../../health/engine/missing-data.ts';
+import { isLeftToCheckHealth, sparesLargeCluster } from '../../health/engine/missing-data.ts';
 import type { Examination } from '../../health/run/examine.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
@@ -17,7 +17,6 @@ import { nameSkippedData, stepToFullCheck } from '../common/quick-check.ts';
 import { stepToDeepCheck } from './continuation.ts';
 import { beginsWithStepFor, canFollow } from './first-step.ts';
 import { lateSteps } from './late-steps.ts';
-import { isLeftToCheckHealth } from './overview-gaps.ts';
 
 const JOURNAL_STEP = suggestCall(
   'get_incident_timeline',

@@ -127,7 +127,7 @@ export function observationRows(observed: readonly Circumstances[]) {
     return {
       time: observation.from,
       end: observation.to,
-      // `spell` is the published name of a plateau.
+      // Answers call a plateau a spell.
       kind: observation.kind === 'plateau' ? 'spell' : observation.kind,
       series: 'series' in observation ? observation.series.name : undefined,
       what: explainedText(circumstances),

@@ -14,6 +14,7 @@ import type { GuestDetail } from '../../health/engine/guest-detail.ts';
 import { readHealthBase } from '../../health/engine/read-base.ts';
 import { examine } from '../../health/run/examine.ts';
 import { type HealthVerdict, isInFocus } from '../../health/run/judge.ts';
+import { needsOtherGuests } from '../../health/subject/subject-pass.ts';
 import type { BootChecks } from '../../models/placement/next-boot.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { summarizeConfig } from '../../pve/guests/read-guest-config.ts';
@@ -40,8 +41,7 @@ export async function readBootFindings(call: Call, node: string): Promise<Readin
 async function runBootChecks(call: Call, node: string): Promise<readonly HealthVerdict[]> {
   const base = await readHealthBase(call);
   const checks = selectBootChecks({ appliesSdn: appliesSdnAtBoot(await call.release()) });
-  // `peers` are the other guests' configurations.
-  const comparisons = checks.filter(({ needs }) => needs.includes('peers'));
+  const comparisons = checks.filter(needsOtherGuests);
   const nodeChecks = checks.filter((check) => !comparisons.includes(check));
   const onNode = await examine(call, base, { checks: nodeChecks, nodeInFocus: node, nodeToQuery: node, isAboutAll: false });
   const guestsOnNode = [...(onNode.facts.details.data?.values() ?? [])];
