@@ -2,7 +2,7 @@
  * Reads which volumes the guests' backups leave out.
  *
  * Say that a job's list of volumes shows `101:mp0` as not included. That list has neither sizes nor paths, so the container's
- * configuration is read next. No job lists a passed-through device, so `readOtherVms` reads the remaining VMs' at the end.
+ * configuration is read next. No job lists a passed-through device, so `readOtherConfigs` reads the remaining VMs' at the end.
  *
  * In the resulting `LeftOut`, `volumes` are all that backups leave out, `data` are those of them that matter, and `included` are
  * the ones that are saved. `loss` says what a restore would lose.
@@ -96,32 +96,37 @@ function needsConfig({ volumes, included, isUnread }: LeftOut = NOTHING_LEFT_OUT
 }
 
 /**
- * Reads what backups leave out of the VMs that `readLeftOut` had no reason to read, such as the disks on a passed-through
- * controller. Call it last: it takes a request for each VM, and no other verdict must lack time for that.
+ * Reads the configurations that `readLeftOut` had no reason to read: those of VMs, for the disks on passed-through devices, and
+ * those of guests with a moved disk. Call it last: it takes a request for each, and no other verdict must lack time for that.
  *
- * @param selected all guests that were asked about, whose number decides whether any are read
+ * @param selected all guests that were asked about; if too many are VMs, their devices aren't examined
  * @param saved those on this page that have a job or a backup
  */
-export async function readOtherVms(
+export async function readOtherConfigs(
   call: Call,
   { nodes }: Inventory,
   { selected, saved }: { readonly selected: readonly Guest[]; readonly saved: readonly Guest[] },
-  {
-    leftOut,
-    definitions,
-  }: { readonly leftOut: ReadonlyMap<number, LeftOut>; readonly definitions: readonly StorageDefinition[] },
+  byJobs: ReadonlyMap<number, LeftOut>,
+  history: BackupHistory,
 ): Promise<Reading<ReadonlyMap<number, LeftOut>>> {
-  const isVm = ({ type, template, node }: Guest): boolean => type === 'qemu' && !template && isOnline(nodes, node);
-  const vms = saved.filter((guest) => isVm(guest) && !needsConfig(leftOut.get(guest.vmid)));
-  const advice = `select at most ${MAX_CONFIGS} VMs, as with node= or vmid=`;
-  if (selected.filter(isVm).length > MAX_CONFIGS) return withGaps(new Map(), uncheckedDeviceGaps(vms.length > 0, advice));
+  const isVm = ({ type, template }: Guest): boolean => type === 'qemu' && !template;
+  const hasFewVms = selected.filter(isVm).length <= MAX_CONFIGS;
+  const others = saved.filter(({ vmid, node }) => isOnline(nodes, node) && !needsConfig(byJobs.get(vmid)));
+  const toRead = others.filter((guest) => (hasFewVms && isVm(guest)) || hasMovedDisk(guest, byJobs, history));
   const limitedCall = withTimeoutUnlessReport(call, LIMIT_MS.optionalPart);
-  const { results, byItem } = await eachGuest(limitedCall, vms, readRunningConfig);
+  const { results, byItem } = await eachGuest(limitedCall, toRead.slice(0, MAX_CONFIGS), readRunningConfig);
   const configs = results.map(({ item, data }) => ({ guest: item, config: data }));
-  const byConfigs = await readLeftOutByConfigs(call, configs, definitions);
-  const unread = vms.filter((vm) => !byItem.has(vm)).map(({ vmid }) => vmid);
-  const unreadGaps = uncheckedDeviceGaps(unread.length > 0, `the configuration of ${shortList(unread)} wasn't read`);
-  return withGaps(byConfigs.data, byConfigs, unreadGaps);
+  const byConfigs = await readLeftOutByConfigs(call, configs, history.definitions);
+  const unread = others.filter((guest) => isVm(guest) && !byItem.has(guest)).map(({ vmid }) => vmid);
+  const why = hasFewVms ? `${shortList(unread)} couldn't be read` : `select at most ${MAX_CONFIGS} VMs, as with node= or vmid=`;
+  return withGaps(byConfigs.data, byConfigs, uncheckedDeviceGaps(unread.length > 0, why));
+}
+
+/** Whether a disk has changed its key since the last backup, say from `sata0` to `scsi0`. Often more than that has changed. */
+function hasMovedDisk({ vmid }: Guest, byJobs: ReadonlyMap<number, LeftOut>, history: BackupHistory): boolean {
+  const logged = history.byGuest.get(vmid)?.find(({ ok }) => ok)?.log?.volumes ?? [];
+  const included = byJobs.get(vmid)?.included ?? [];
+  return logged.some((old) => included.some(({ key, volume }) => volume && volume === old.volume && key !== old.key));
 }
 
 /** The guests keep their states, and the answer's last line says what those don't cover. */
@@ -144,32 +149,6 @@ async function readJobVolumes(call: Call, jobs: readonly BackupJob[]) {
     isUnanswered: (guest: Guest): boolean =>
       jobs.some((job) => jobSelects(job, guest)) && !results.some(({ item: job }) => jobSelects(job, guest)),
   };
-}
-
-/**
- * Finds the VMs with a disk that has changed its key since the last backup, say from `sata0` to `scsi0`. Often more than
- * that has changed, so their configurations are read to see what backups leave out now.
- */
-export async function readRearrangedGuests(
-  call: Call,
-  { nodes }: Inventory,
-  guests: readonly Guest[],
-  history: BackupHistory,
-  leftOutByJobs: ReadonlyMap<number, LeftOut>,
-): Promise<Reading<ReadonlyMap<number, LeftOut>>> {
-  const rearranged = guests.filter(({ vmid, node }) => {
-    const lastSuccess = history.byGuest.get(vmid)?.find(({ ok }) => ok);
-    const loggedVolumes = lastSuccess?.log?.volumes ?? [];
-    const included = leftOutByJobs.get(vmid)?.included ?? [];
-    const hasMoved = loggedVolumes.some((old) =>
-      included.some(({ key, volume }) => volume && volume === old.volume && key !== old.key),
-    );
-    return hasMoved && isOnline(nodes, node);
-  });
-  const configs = await eachGuest(call, rearranged.slice(0, MAX_CONFIGS), readRunningConfig);
-  const configured = configs.results.map(({ item, data }) => ({ guest: item, config: data }));
-  const byConfigs = await readLeftOutByConfigs(call, configured, history.definitions);
-  return withGaps(byConfigs.data, byConfigs, configs.gaps);
 }
 
 /** Works out what backups leave out from the guests' configurations and their passed-through devices, by vmid. */
