@@ -37,6 +37,8 @@ const SIGNS = {
   B: [FAILING, OFTEN],
   U: [finding('S01', 'info', { isUnexpectedAbsence: true })],
   u: [finding('S01', 'info', { isUnexpectedAbsence: false })],
+  D: [finding('S01', 'warning', { under: 'PVE-B14', isUnexpectedAbsence: true })],
+  d: [finding('S01', 'warning', { under: 'PVE-B14', isUnexpectedAbsence: false })],
   N: [finding('Q02', 'info', { isUnexpectedAbsence: true })],
 };
 const CHECKS = [...new Set(Object.values(SIGNS).flatMap((findings) => findings.map(({ check }) => check)))];
@@ -101,6 +103,8 @@ test.each([
   ['an unused storage', 'U.U.uU.........U', '!..............!'],
   ['an unused storage that stays away', 'U.UUUuU.U', '!...!....'],
   ['a sleeping storage that no longer wakes', 'uuuuUU', '....!.'],
+  ["a failing job's storage that stays away", 'D.D.DDDD', '!+R...!.'],
+  ['one that usually does', 'd.d.dddd', '!+R.....'],
   ['a spare node', 'N.NNNN..........N', '!................'],
 ])('%s', (_, diary, messages) => {
   expect(messagesFor(diary)).toBe(messages);
