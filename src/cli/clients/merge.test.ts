@@ -211,6 +211,12 @@ describe('TOML files', () => {
     expect(() => merge('codex', before)).toThrow(why);
   });
 
+  it("doesn't quote a line that only the editing library rejects", () => {
+    const before = 'other = { key = "sk-123", until = 2026-02-30 }\n[mcp_servers.proxmox]\ncommand = "old"\n';
+    expect(() => merge('codex', before)).toThrow('cannot edit safely');
+    expect(() => merge('codex', before)).not.toThrow('sk-123');
+  });
+
   it('keeps dates and large numbers', () => {
     expect(merge('codex', 'at = 2026-01-01\nn = 9007199254740993\n').change).toBe('added');
   });

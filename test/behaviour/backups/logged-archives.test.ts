@@ -83,6 +83,13 @@ describe('a logged archive of 21 GiB', () => {
     expect(await findings()).toEqual([]);
   });
 
+  test('raises no alarm beside a recent backup on another storage', async () => {
+    backUp('.zst');
+    setUse(2 ** 21);
+    world.backUpNow(guest, world.pbs);
+    expect([await state(), await findings()]).toEqual(['covered', []]);
+  });
+
   test('raises no alarm once a newer backup fits', async () => {
     backUp('.zst');
     setUse(2 ** 21);

@@ -30,6 +30,7 @@ const backups = (list: readonly Backup[], state: ClusterBackups['places'][number
   creationTimes: new Map(),
 });
 const covered = { jobs: [job('nightly')], guests: [guest(100)], nodes: [node('n1')], definitions: [definition('store')] };
+const TOO_LARGE = { sign: 'too-large', used: 1, written: GIB };
 /** A nightly job that works, and a weekly one whose last backup has the given age. */
 const twoJobs = (age: number) => {
   const found = backups([backup(100, NOW - HOUR), backup(100, NOW - age, { storage: 'away' })]);
@@ -138,6 +139,10 @@ const firstFaults: Cases = {
       { ...covered, backups: backups([backup(100, NOW - HOUR)]) },
       { ...covered, backups: backups([], 'hidden') },
       { ...covered, jobs: [], backups: backups([]) },
+      // The archive that doesn't fit is old, and a newer one may be hidden.
+      { ...covered, backups: backups([backup(100, NOW - 3 * DAY, { source: 'log', mayBeGone: TOO_LARGE })], 'hidden') },
+      // A backup server's empty datastore has a check of its own.
+      { ...covered, backups: backups([backup(100, NOW - HOUR, { source: 'log', mayBeGone: { sign: 'empty-datastore' } })]) },
     ],
   },
   'PVE-B11': {
