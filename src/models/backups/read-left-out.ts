@@ -2,7 +2,7 @@
  * Reads which volumes the guests' backups leave out.
  *
  * Say that a job's list of volumes shows `101:mp0` as not included. That list has neither sizes nor paths, so the container's
- * configuration is read next. No job lists a passed-through device, so `readOtherConfigs` reads the remaining VMs' at the end.
+ * configuration is read next. No job lists a passed-through device, so `readOtherConfigs` looks for those at the end.
  *
  * In the resulting `LeftOut`, `volumes` are all that backups leave out, `data` are those of them that matter, and `included` are
  * the ones that are saved. `loss` says what a restore would lose.
@@ -12,7 +12,7 @@ import { shortList } from '../../answer/units.ts';
 import { capFor, withTimeoutUnlessReport } from '../../api/call.ts';
 import { eachGuest, fanOut } from '../../api/fan-out.ts';
 import { capGaps, notCheckedGaps } from '../../api/make-gaps.ts';
-import { type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
@@ -71,17 +71,14 @@ export async function readLeftOut(
   // Then read the configurations, whose result replaces the jobs'.
   const guestsToRead = guests.filter(({ vmid, node }) => isOnline(nodes, node) && needsConfig(byJobs.get(vmid)));
   const configs = await eachGuest(call, guestsToRead.slice(0, capFor(call, MAX_CONFIGS)), readRunningConfig);
-  const guestsWithConfig = configs.results.map(({ item: guest, data: config }) => ({
-    guest,
-    config: withSkippedVolumes(config, guest, excludedPaths),
-  }));
-  const byConfigs = await readLeftOutByConfigs(call, guestsWithConfig, definitions);
+  const byConfigs = configs.results.map(
+    ({ item, data }) => [item.vmid, leftOutByConfig(withSkippedVolumes(data, item, excludedPaths), definitions)] as const,
+  );
   return withGaps(
-    new Map([...byJobs, ...byConfigs.data]),
+    new Map([...byJobs, ...byConfigs]),
     jobVolumes.gaps,
     configs.gaps,
     nodePatterns,
-    byConfigs,
     capGaps(
       guestsToRead.length > capFor(call, MAX_CONFIGS),
       'the other guests',
@@ -96,42 +93,37 @@ function needsConfig({ volumes, included, isUnread }: LeftOut = NOTHING_LEFT_OUT
 }
 
 /**
- * Reads the configurations that `readLeftOut` had no reason to read: those of VMs, for the disks on passed-through devices, and
- * those of guests with a moved disk. Call it last: it takes a request for each, and no other verdict must lack time for that.
+ * Corrects the result of `readLeftOut` (`known`) for VMs with disks on a passed-through device, and for guests with a moved disk.
+ * It takes a request for each, so call it late. It leaves half of the remaining time for the rest of the answer.
  *
  * @param selected all guests that were asked about; if too many are VMs, their devices aren't examined
  * @param saved those on this page that have a job or a backup
  */
 export async function readOtherConfigs(
-  call: Call,
+  wholeCall: Call,
   { nodes }: Inventory,
   { selected, saved }: { readonly selected: readonly Guest[]; readonly saved: readonly Guest[] },
-  byJobs: ReadonlyMap<number, LeftOut>,
+  known: ReadonlyMap<number, LeftOut>,
   history: BackupHistory,
 ): Promise<Reading<ReadonlyMap<number, LeftOut>>> {
+  const call = withTimeoutUnlessReport(wholeCall, Math.min(LIMIT_MS.optionalPart, wholeCall.remaining() / 2));
   const isVm = ({ type, template }: Guest): boolean => type === 'qemu' && !template;
   const hasFewVms = selected.filter(isVm).length <= MAX_CONFIGS;
-  const others = saved.filter(({ vmid, node }) => isOnline(nodes, node) && !needsConfig(byJobs.get(vmid)));
-  const toRead = others.filter((guest) => (hasFewVms && isVm(guest)) || hasMovedDisk(guest, byJobs, history));
-  const limitedCall = withTimeoutUnlessReport(call, LIMIT_MS.optionalPart);
-  const { results, byItem } = await eachGuest(limitedCall, toRead.slice(0, MAX_CONFIGS), readRunningConfig);
+  const online = saved.filter(({ node }) => isOnline(nodes, node));
+  const toRead = online.filter((guest) => (hasFewVms && isVm(guest)) || hasMovedDisk(guest, known, history));
+  const { results, byItem } = await eachGuest(call, toRead.slice(0, MAX_CONFIGS), readRunningConfig);
   const configs = results.map(({ item, data }) => ({ guest: item, config: data }));
-  const byConfigs = await readLeftOutByConfigs(call, configs, history.definitions);
-  const unread = others.filter((guest) => isVm(guest) && !byItem.has(guest)).map(({ vmid }) => vmid);
-  const why = hasFewVms ? `${shortList(unread)} couldn't be read` : `select at most ${MAX_CONFIGS} VMs, as with node= or vmid=`;
-  return withGaps(byConfigs.data, byConfigs, uncheckedDeviceGaps(unread.length > 0, why));
+  const unreadVms = online.filter((guest) => isVm(guest) && !byItem.has(guest));
+  return readLeftOutByConfigs(call, configs, history.definitions, unreadVms);
 }
 
 /** Whether a disk has changed its key since the last backup, say from `sata0` to `scsi0`. Often more than that has changed. */
-function hasMovedDisk({ vmid }: Guest, byJobs: ReadonlyMap<number, LeftOut>, history: BackupHistory): boolean {
+function hasMovedDisk({ vmid }: Guest, known: ReadonlyMap<number, LeftOut>, history: BackupHistory): boolean {
+  // The configuration of such a guest has been read already.
+  if (needsConfig(known.get(vmid))) return false;
   const logged = history.byGuest.get(vmid)?.find(({ ok }) => ok)?.log?.volumes ?? [];
-  const included = byJobs.get(vmid)?.included ?? [];
+  const included = known.get(vmid)?.included ?? [];
   return logged.some((old) => included.some(({ key, volume }) => volume && volume === old.volume && key !== old.key));
-}
-
-/** The guests keep their states, and the answer's last line says what those don't cover. */
-function uncheckedDeviceGaps(isUnchecked: boolean, why: string): Gaps {
-  return isUnchecked ? notCheckedGaps({ what: `disks on passed-through devices (${why})` }) : NO_GAPS;
 }
 
 /** Asks each job for its volumes, and merges the answers. */
@@ -151,18 +143,23 @@ async function readJobVolumes(call: Call, jobs: readonly BackupJob[]) {
   };
 }
 
-/** Works out what backups leave out from the guests' configurations and their passed-through devices, by vmid. */
+/**
+ * Works out what backups leave out from the guests' configurations and their passed-through devices, by vmid. A VM whose devices
+ * are unknown keeps its state, and the answer's last line names it.
+ */
 export async function readLeftOutByConfigs(
   call: Call,
   guests: ConfigScan['configs'],
   definitions: readonly StorageDefinition[],
+  unreadVms: readonly Guest[] = [],
 ): Promise<Reading<ReadonlyMap<number, LeftOut>>> {
   const examined = await Promise.all(
     guests.map(async ({ guest, config }) => ({ vmid: guest.vmid, config, ...(await readStorageDevices(call, guest, config)) })),
   );
-  const unknown = examined.filter(({ areAllKnown }) => !areAllKnown).map(({ vmid }) => vmid);
+  const unknown = [...examined.filter(({ areAllKnown }) => !areAllKnown), ...unreadVms].map(({ vmid }) => vmid);
+  const what = `disks on passed-through devices, if any, of ${shortList(unknown)}${unreadVms.length > 1 ? ' (vmid= checks one)' : ''}`;
   return withGaps(
     new Map(examined.map(({ vmid, config, keys }) => [vmid, leftOutByConfig(config, definitions, keys)])),
-    uncheckedDeviceGaps(unknown.length > 0, `a PCI device of ${shortList(unknown)} couldn't be identified`),
+    unknown.length > 0 ? notCheckedGaps({ what }) : NO_GAPS,
   );
 }

@@ -14,3 +14,8 @@ test('a placeholder is not a tag', () => {
 test('a secret that only shows without the markup is hidden', () => {
   expect(shortNotes('<td>password:</td><td>Tr0ub4dor-x91</td>')).toBe('password: [redacted]');
 });
+
+test('hides the key in a link that has an entity before it', () => {
+  const shown = shortNotes('https://files.example.com/x?q=&quot;a&quot;&s=Wm4Kp9Zt2Qx7Lr5Bv8');
+  expect(shown).toBe('https://files.example.com/x?q="a"&s=[redacted]');
+});

@@ -1,4 +1,5 @@
 import { lineOf } from '../../answer/shown-text.ts';
+import { scrubWebAddresses } from '../../redact/text/url-keys.ts';
 
 /** As much as one line of an answer holds. */
 export const MAX_NOTES_CHARS = 1900;
@@ -9,7 +10,8 @@ const ENTITIES: Readonly<Record<string, string>> = { '&nbsp;': ' ', '&amp;': '&'
 
 /** Shortens a guest's notes to one line of their words. */
 export function shortNotes(notes: string): string {
-  return lineOf(withoutHtml(notes), MAX_NOTES_CHARS);
+  // Hide the keys in links first, because a decoded `&quot;` would end a link early.
+  return lineOf(withoutHtml(scrubWebAddresses(notes).text), MAX_NOTES_CHARS);
 }
 
 /** Installation scripts fill notes with kilobytes of HTML. */

@@ -134,6 +134,27 @@ describe("where devices aren't examined, the state stays and one note says so:",
     expect(slow.guests.map(({ state }) => state)).toEqual(Array(90).fill('covered'));
   });
 
+  test('for several reasons at once', async () => {
+    const lab = labWith({ ...SMALL_DISK, hostpci0: '09:00' }, 3);
+    lab.guests[1].config.hostpci0 = '09:00';
+    lab.fails = ({ path }) => (path.endsWith('/102/pending') ? { status: 500, reason: 'failed' } : undefined);
+    expect((await coverageOf(lab, {})).unchecked.join().match(/passed-through|\d+/g)).toEqual([
+      'passed-through',
+      '100',
+      '101',
+      '102',
+    ]);
+  });
+
+  test('with slow configurations after a slow scan, which leave time for the alarm on a full storage', async () => {
+    const lab = labWith({}, 90);
+    lab.storages[2].used = 0.97 * lab.storages[2].total;
+    const delays = { pending: 700, prunebackups: 130, rrddata: 500 };
+    lab.takes = ({ path }) => delays[path.split('/').at(-1)] ?? 0;
+    const slow = await coverageOf(lab, {});
+    expect(slow).toMatchObject({ unchecked: { length: 1 }, problems: [], summary: expect.stringContaining('Storage pbs is') });
+  });
+
   test('with over 100 guests, whose configurations are then not read', async () => {
     const over = await coverageOf(labWith({ hostpci0: '01:00' }, 101), {});
     expect(over).toMatchObject(stays);
