@@ -4,7 +4,7 @@ import { stubCall } from '../../../test/support/stub-call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { parseInventory } from '../../pve/inventory/parse-inventory.ts';
 import { parseIncludedVolumes } from './job-volumes.ts';
-import { readLeftOut, readOtherConfigs } from './read-left-out.ts';
+import { readLeftOut, readLeftOutOfVms } from './read-left-out.ts';
 
 const timeout = new ApiError('timeout', 'No answer.');
 
@@ -71,10 +71,7 @@ test.each([
   const inventory = parseInventory([{ type: 'node', node: 'pve1', status: 'online' }]);
   const guests = [guest(), guest({ vmid: 101 })];
   const { data: byJobs } = await readLeftOut(call, inventory, guests, [job()], []);
-  const others = await readOtherConfigs(call, inventory, { selected: guests, saved: guests }, byJobs, {
-    byGuest: new Map(),
-    definitions: [],
-  });
+  const others = await readLeftOutOfVms(call, inventory, guests, guests);
   const leftOut = new Map([...byJobs, ...others.data]);
   expect(judge({ backups: [backup(H)], leftOut })).toMatchObject({ state: 'incomplete', leftOut: { bootDevice: 'usb0' } });
 });

@@ -2,7 +2,7 @@
  * Reads which volumes the guests' backups leave out.
  *
  * Say that a job's list of volumes shows `101:mp0` as not included. That list has neither sizes nor paths, so the container's
- * configuration is read next. No job lists a passed-through device, so `readOtherConfigs` looks for those at the end.
+ * configuration is read next. No job lists a passed-through device, so `readLeftOutOfVms` looks for those at the end.
  *
  * In the resulting `LeftOut`, `volumes` are all that backups leave out, `data` are those of them that matter, and `included` are
  * the ones that are saved. `loss` says what a restore would lose.
@@ -20,7 +20,6 @@ import type { ConfigScan } from '../../pve/guests/config-scan.ts';
 import { type Guest, type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
-import type { BackupHistory } from './history/history.ts';
 import { guestsWithMounts, parseIncludedVolumes } from './job-volumes.ts';
 import { isScratchPath, type LeftOut, leftOutByConfig, NOTHING_LEFT_OUT } from './left-out.ts';
 import { readRunningConfig } from './read-creation-times.ts';
@@ -93,37 +92,26 @@ function needsConfig({ volumes, included, isUnread }: LeftOut = NOTHING_LEFT_OUT
 }
 
 /**
- * Corrects the result of `readLeftOut` (`known`) for VMs with disks on a passed-through device, and for guests with a moved disk.
- * It takes a request for each, so call it late. It leaves half of the remaining time for the rest of the answer.
+ * Reads what backups leave out of VMs, including the disks on passed-through devices. It takes a request for each VM, so call it
+ * late. It leaves half of the remaining time for the rest of the answer.
  *
- * @param selected all guests that were asked about; if too many are VMs, their devices aren't examined
+ * @param selected all guests that were asked about; if too many are VMs, none is read
  * @param saved those on this page that have a job or a backup
  */
-export async function readOtherConfigs(
+export async function readLeftOutOfVms(
   wholeCall: Call,
   { nodes }: Inventory,
-  { selected, saved }: { readonly selected: readonly Guest[]; readonly saved: readonly Guest[] },
-  known: ReadonlyMap<number, LeftOut>,
-  history: BackupHistory,
+  selected: readonly Guest[],
+  saved: readonly Guest[],
 ): Promise<Reading<ReadonlyMap<number, LeftOut>>> {
   const call = withTimeoutUnlessReport(wholeCall, Math.min(LIMIT_MS.optionalPart, wholeCall.remaining() / 2));
   const isVm = ({ type, template }: Guest): boolean => type === 'qemu' && !template;
-  const hasFewVms = selected.filter(isVm).length <= MAX_CONFIGS;
-  const online = saved.filter(({ node }) => isOnline(nodes, node));
-  const toRead = online.filter((guest) => (hasFewVms && isVm(guest)) || hasMovedDisk(guest, known, history));
-  const { results, byItem } = await eachGuest(call, toRead.slice(0, MAX_CONFIGS), readRunningConfig);
+  const vms = saved.filter((guest) => isVm(guest) && isOnline(nodes, guest.node));
+  const { results, byItem } = await eachGuest(call, selected.filter(isVm).length <= MAX_CONFIGS ? vms : [], readRunningConfig);
   const configs = results.map(({ item, data }) => ({ guest: item, config: data }));
-  const unreadVms = online.filter((guest) => isVm(guest) && !byItem.has(guest));
-  return readLeftOutByConfigs(call, configs, history.definitions, unreadVms);
-}
-
-/** Whether a disk has changed its key since the last backup, say from `sata0` to `scsi0`. Often more than that has changed. */
-function hasMovedDisk({ vmid }: Guest, known: ReadonlyMap<number, LeftOut>, history: BackupHistory): boolean {
-  // The configuration of such a guest has been read already.
-  if (needsConfig(known.get(vmid))) return false;
-  const logged = history.byGuest.get(vmid)?.find(({ ok }) => ok)?.log?.volumes ?? [];
-  const included = known.get(vmid)?.included ?? [];
-  return logged.some((old) => included.some(({ key, volume }) => volume && volume === old.volume && key !== old.key));
+  const unreadVms = vms.filter((vm) => !byItem.has(vm));
+  // The storages' definitions matter only for a container's bind mounts.
+  return readLeftOutByConfigs(call, configs, [], unreadVms);
 }
 
 /** Asks each job for its volumes, and merges the answers. */
