@@ -93,25 +93,26 @@ function needsConfig({ volumes, included, isUnread }: LeftOut = NOTHING_LEFT_OUT
 
 /**
  * Reads what backups leave out of VMs, including the disks on passed-through devices. It takes a request for each VM, so call it
- * late. It leaves half of the remaining time for the rest of the answer.
+ * late. The configurations, and then the nodes' devices, each get half of the time that is left, so that neither uses it up.
  *
  * @param selected all guests that were asked about; if too many are VMs, none is read
  * @param saved those on this page that have a job or a backup
  */
 export async function readLeftOutOfVms(
-  wholeCall: Call,
+  call: Call,
   { nodes }: Inventory,
   selected: readonly Guest[],
   saved: readonly Guest[],
 ): Promise<Reading<ReadonlyMap<number, LeftOut>>> {
-  const call = withTimeoutUnlessReport(wholeCall, Math.min(LIMIT_MS.optionalPart, wholeCall.remaining() / 2));
+  const limited = (): Call => withTimeoutUnlessReport(call, Math.min(LIMIT_MS.optionalPart, call.remaining() / 2));
   const isVm = ({ type, template }: Guest): boolean => type === 'qemu' && !template;
+  const hasFewVms = selected.filter(isVm).length <= MAX_CONFIGS;
   const vms = saved.filter((guest) => isVm(guest) && isOnline(nodes, guest.node));
-  const { results, byItem } = await eachGuest(call, selected.filter(isVm).length <= MAX_CONFIGS ? vms : [], readRunningConfig);
+  const { results, byItem } = await eachGuest(limited(), hasFewVms ? vms : [], readRunningConfig);
   const configs = results.map(({ item, data }) => ({ guest: item, config: data }));
   const unreadVms = vms.filter((vm) => !byItem.has(vm));
   // The storages' definitions matter only for a container's bind mounts.
-  return readLeftOutByConfigs(call, configs, [], unreadVms);
+  return readLeftOutByConfigs(limited(), configs, [], unreadVms);
 }
 
 /** Asks each job for its volumes, and merges the answers. */

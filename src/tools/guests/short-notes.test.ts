@@ -19,3 +19,8 @@ test('hides the key in a link that has an entity before it', () => {
   const shown = shortNotes('https://files.example.com/x?q=&quot;a&quot;&s=Wm4Kp9Zt2Qx7Lr5Bv8');
   expect(shown).toBe('https://files.example.com/x?q="a"&s=[redacted]');
 });
+
+test("a password's label isn't hidden with the link before it", () => {
+  const shown = shortNotes('https://a.example.com/Wm4Kp9Zt2Qx7&nbsp;password is <b>Tr0ub4dor-x91</b>');
+  expect(shown).toBe('https://a.example.com/[redacted] password is [redacted]');
+});

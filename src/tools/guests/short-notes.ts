@@ -10,8 +10,8 @@ const ENTITIES: Readonly<Record<string, string>> = { '&nbsp;': ' ', '&amp;': '&'
 
 /** Shortens a guest's notes to one line of their words. */
 export function shortNotes(notes: string): string {
-  // Hide the keys in links first, because a decoded `&quot;` would end a link early.
-  return lineOf(withoutHtml(scrubWebAddresses(notes).text), MAX_NOTES_CHARS);
+  // Hide the keys in links first, because a decoded `&quot;` would end a link early. Only `&nbsp;` really ends one.
+  return lineOf(withoutHtml(scrubWebAddresses(notes.replaceAll('&nbsp;', ' ')).text), MAX_NOTES_CHARS);
 }
 
 /** Installation scripts fill notes with kilobytes of HTML. */

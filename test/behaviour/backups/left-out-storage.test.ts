@@ -84,6 +84,13 @@ test('the backup of a VM in no job lacks its controller too', async () => {
   expect((await coverageOf(lab, { vmid: 100 })).row).toMatchObject({ state: 'no-job', excluded: ['hostpci0'] });
 });
 
+test("a VM whose configuration hangs doesn't hide another's controller", async () => {
+  const lab = labWith({ hostpci0: '01:00' }, 3);
+  lab.takes = ({ path }) => (path.endsWith('/102/pending') ? 15_000 : 0);
+  const { row, unchecked } = await coverageOf(lab, {});
+  expect([row.state, unchecked.join().match(/\d+/g)]).toEqual(['incomplete', ['102']]);
+});
+
 test('get_guest names the device, which no finding does', async () => {
   expect((await labWith({ hostpci0: '01:00' }).ask('get_guest', { vmid: 100 })).text).toMatch(/backups lack hostpci0/);
 });
