@@ -55,8 +55,8 @@ export interface FoundLines extends Extent {
   /** Newest first. */
   readonly lines: readonly FoundLine[];
   readonly linesRead: number;
-  /** The programs that were searched, but aren't quoted. */
-  readonly unquoted: ReadonlySet<string>;
+  /** How many of those couldn't be searched, because their program isn't quoted. By program. */
+  readonly unsearched: ReadonlyMap<string, number>;
   /** Which alternatives of the search matched as literal text, and which as regular expressions. */
   readonly matched: Matched;
   /** If the service logged nothing, the programs that did. */
@@ -99,7 +99,8 @@ export async function findLines(call: Call, node: string, search: LineSearch, ma
   const deadline = call.now() + maxMs;
   const hits: Hit<FoundLine>[] = [];
   const kinds = new Set<string | undefined>();
-  const unquoted = new Set<string>();
+  const unsearched = new Map<string, number>();
+  const needsText = hasWords(search);
   // Until the service has a line, collect the programs that do, to suggest them instead.
   let hasSeenService = search.service === undefined;
   const programs = new Set<string>();
@@ -108,11 +109,14 @@ export async function findLines(call: Call, node: string, search: LineSearch, ma
       if (!hasSeenService) programs.add(line.program);
       if (!isOfService(line)) continue;
       hasSeenService = true;
-      if (line.family === undefined) unquoted.add(line.program);
       const hit = match(line);
-      if (hit === undefined || !search.keeps(line.shown())) continue;
-      hits.push({ ...hit, line: line.shown() });
-      kinds.add(line.shown().kind);
+      if (hit !== undefined && search.keeps(line.shown())) {
+        hits.push({ ...hit, line: line.shown() });
+        kinds.add(line.shown().kind);
+      } else if (line.family === undefined && (needsText || line.priority === undefined)) {
+        // Without a priority, a line's level comes from its text too.
+        unsearched.set(line.program, (unsearched.get(line.program) ?? 0) + 1);
+      }
     }
     const isFull = hits.length >= MAX_MATCHES || kinds.size >= MAX_KINDS;
     // `readJournal` applies `maxMs` only between pages, and quoting one page of long lines can use up the other nodes' time.
@@ -120,7 +124,7 @@ export async function findLines(call: Call, node: string, search: LineSearch, ma
   });
   const { data: extent, ...gaps } = extentOf(node, reach, search);
   const otherPrograms = hasSeenService ? undefined : programs;
-  return withGaps({ ...extent, ...preferLiteralHits(hits), linesRead: reach.lines, unquoted, otherPrograms }, gaps);
+  return withGaps({ ...extent, ...preferLiteralHits(hits), linesRead: reach.lines, unsearched, otherPrograms }, gaps);
 }
 
 function buildJournalQuery(call: Call, node: string, search: LineSearch, maxMs: number): JournalQuery {
