@@ -42,6 +42,13 @@ export function hasZfs(node: string, storages: Inventory['storages']): boolean {
   return storages.some((row) => row.node === node && row.plugin === 'zfspool');
 }
 
+/** The nodes whose ZFS cache is worth a request. */
+export function nodesWithZfs({ nodes, storages }: Inventory): readonly string[] {
+  return nodes
+    .filter(({ node, status, hasMetrics }) => status === 'online' && hasMetrics && hasZfs(node, storages))
+    .map(({ node }) => node);
+}
+
 /**
  * The bytes of memory that a node's running guests need. A VM takes all its memory sooner or later. A container's is only a
  * limit, so its use counts.

@@ -15,7 +15,7 @@ export type ZfsCaches = ReadonlyMap<string, number>;
  * Source: GET /nodes/{node}/rrddata?timeframe=hour (Sys.Audit on /nodes/{node}).
  */
 export async function readZfsCaches(call: Call, nodes: readonly string[]): Promise<Reading<ZfsCaches>> {
-  if (!atLeast(await call.release(), '9.0')) return complete(new Map());
+  if (nodes.length === 0 || !atLeast(await call.release(), '9.0')) return complete(new Map());
   const perNode = await eachNode(call, nodes, async (_, node) =>
     latestCacheSize((await call.get('/nodes/{node}/rrddata', { node }, { timeframe: 'hour', cf: 'AVERAGE' })).data),
   );
