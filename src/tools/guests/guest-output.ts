@@ -107,8 +107,9 @@ export const guestOutput = {
     options: list(),
     secure_boot: bool(),
     storage_type: text(),
-    storage_used: percent(),
+    storage_used: detail(percent('of the whole storage')),
     storage_options: list(),
+    used: percent("of a container's root disk; a VM's is in filesystems"),
   }),
   filesystems: table({ mount: text(), type: text(), used: percent(), size: bytes() }, 'fullest first'),
   nics: table({
