@@ -110,7 +110,7 @@ function tableBlock(section: TableSection, title: readonly string[], limits: Lim
   // Blank columns are left out, unless the caller asked for them by name.
   const columns = section.hasChosenColumns
     ? section.columns
-    : section.columns.filter(([key]) => rows.some((row) => !isBlank(row[key])));
+    : section.columns.filter(([key, { from }]) => rows.some((row) => !isBlank(row[from ?? key])));
   const wholeLine = (row: Row) =>
     lineOfCells(columns.map((column) => cellText(row, column, UNLIMITED, { now: limits.now, row: UNLIMITED })));
   const cutLine = (row: Row) =>
@@ -147,7 +147,7 @@ function pairBlock(section: Section, pairs: readonly KeyedValue[], title: readon
 }
 
 function recordBlock(section: RecordSection, title: readonly string[], limits: Limits): SectionBlock {
-  const pairs = section.columns.map(([key, { kind }]): KeyedValue => [key, kind, section.row[key]]);
+  const pairs = section.columns.map(([key, { kind, from }]): KeyedValue => [key, kind, section.row[from ?? key]]);
   return pairBlock(section, pairs, title, limits);
 }
 

@@ -144,6 +144,5 @@ function listNotes(names: readonly string[], { usesBackupLogs, usesCoarseHistory
     ...(usesBackupLogs ? [BY_LOGS_NOTE] : []),
     ...(names.some((name) => name.endsWith('_30d')) ? [MONTHLY_NOTE] : []),
     ...(usesCoarseHistory ? [COARSE_HISTORY_NOTE] : []),
-    ...(names.includes('cores') && names.includes('sockets') ? ['cores counts the cores of all sockets.'] : []),
   ];
 }

@@ -30,7 +30,7 @@ export const GUEST_ALIASES = {
   os: 'operating_system os_name os_version guest_os distro',
   agent: 'guest_agent qemu_agent qemu_guest_agent agent_status agent_enabled qga',
   cpu_type: 'cputype cpu_model',
-  disk_size: 'size disks_size disk_total total_disk total_size total_disk_size provisioned',
+  disk_size: 'configured_size size disks_size disk_total total_disk total_size total_disk_size provisioned',
   iso: 'cdrom cd',
   clone_of: 'linked_clone clone base_template parent_template',
   created: 'ctime creation_date created_at',

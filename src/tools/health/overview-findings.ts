@@ -18,7 +18,7 @@ import { type Overview, overviewOutput } from './overview-output.ts';
 /** Maximum length of the text. The least urgent findings are left out to keep it. */
 const MAX_CHARS = 3_499;
 /** Rows are dropped until this many are left. If the text is still too long, their cells get shorter instead. */
-export const TOP_ROWS = 8;
+const TOP_ROWS = 8;
 /** This many are shown even if the lines about what couldn't be read have used up the room. */
 const MIN_ROWS = 3;
 /** More than this many never fit. */

@@ -1,7 +1,7 @@
 /** Declares the sections and columns of `get_cluster_overview`. */
 
 import type { Answer } from '../../answer/answer.ts';
-import { extra, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
+import { extra, int, list, number, percent, record, shownAs, table, text } from '../../answer/spec.ts';
 import { corosyncTable } from '../../health/run/read-corosync-addresses.ts';
 import { alarmCountsColumns } from './counts-record.ts';
 import { findingColumns } from './finding-rows.ts';
@@ -33,7 +33,7 @@ export const overviewOutput = {
     qdevice: text('external tie-breaker'),
     cpu: percent('usage across all CPUs'),
     mem: percent(),
-    mem_allocated: percent('share of memory assigned to running or paused guests'),
+    mem_allocated: shownAs('mem_assigned_to_running', percent('share of memory assigned to running or paused guests')),
     fullest_storage: text(),
     fullest_used: percent(),
     cpus: extra(int('total for online nodes')),
