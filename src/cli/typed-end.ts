@@ -16,7 +16,7 @@ const MAX_PERIOD_SECONDS = 10_000 * DAY;
 export function parseEndTime(typed: string, nowMs: number): { readonly ms: number } | { readonly wrong: string } {
   const [, ambiguousAmount] = /^(\d+)\s*m$/i.exec(typed.trim()) ?? [];
   if (ambiguousAmount !== undefined)
-    return { wrong: `${ambiguousAmount}m can mean minutes or months; write ${ambiguousAmount}mo for months` };
+    return { wrong: `${ambiguousAmount}m can mean minutes or months; write ${ambiguousAmount}min or ${ambiguousAmount}mo` };
   const seconds = typed.trim().toLowerCase() === 'tomorrow' ? DAY : secondsIn(typed);
   if (seconds !== undefined && seconds <= MAX_PERIOD_SECONDS) return { ms: nowMs + seconds * 1000 };
   const possibleDays = daysMeant(typed);

@@ -1,10 +1,13 @@
 /** Reads the numbers on both sides of a condition such as `memory>=16G`, in the unit of its column. */
 
+import type { Clocks } from '../../toolkit/time-param.ts';
 import { momentsMeant } from '../../util/time/typed-moment.ts';
 import { secondsIn } from '../../util/time/typed-times.ts';
 import { UTC } from '../../util/time/zone.ts';
 import { bytesOf, bytesOfSetting, isSizeWithUnit, mainValueOf } from '../common/match-settings.ts';
 import type { ComparedColumn, Scale } from './compared-columns.ts';
+
+export type Present = Pick<Clocks, 'now'> & Partial<Pick<Clocks, 'zone'>>;
 
 /** The right side of a condition. */
 export interface Amount {
@@ -25,10 +28,8 @@ export const AMOUNT_FORMS: Readonly<Record<Exclude<Scale, 'text'>, string>> = {
 
 /**
  * Returns undefined if the text doesn't suit the column.
- *
- * @param now seconds since the epoch
  */
-export function parseAmount(text: string, { name, scale }: ComparedColumn, now: number): Amount | undefined {
+export function parseAmount(text: string, { name, scale }: ComparedColumn, clocks: Present): Amount | undefined {
   const of = (amount: number | undefined, measure: Amount['measure'] = (item) => numberIn(String(item))) =>
     amount === undefined ? undefined : { amount, measure };
   // Zero needs no unit. Any other bare size could mean bytes, as in JSON, or MiB, as in Proxmox.
@@ -47,7 +48,7 @@ export function parseAmount(text: string, { name, scale }: ComparedColumn, now: 
     case 'duration':
       return of(secondsIn(text) ?? zero);
     case 'time':
-      return parseAgeOrDate(text, now);
+      return parseAgeOrDate(text, clocks);
     case 'setting':
       if (size !== undefined) return of(size, (item) => bytesOfSetting(name, String(item)));
       return of(numberIn(text), (item) => numberIn(mainValueOf(String(item))));
@@ -60,11 +61,11 @@ export function parseAmount(text: string, { name, scale }: ComparedColumn, now: 
  * A length of time is compared with the time's age, so `created>1y` is older than a year. Anything else is a moment, so
  * `created>2026-01-31` and `created>now-30d` are later than that.
  */
-function parseAgeOrDate(text: string, now: number): Amount | undefined {
+function parseAgeOrDate(text: string, { now, zone = UTC }: Present): Amount | undefined {
   const timeOf = (iso: string | number): number => Date.parse(String(iso)) / 1000;
   const age = secondsIn(text);
   if (age !== undefined) return { amount: age, measure: (iso) => now - timeOf(iso) };
-  const [moment, otherMeaning] = momentsMeant(text, now, UTC);
+  const [moment, otherMeaning] = momentsMeant(text, now, zone);
   if (moment === undefined || otherMeaning !== undefined) return undefined;
   // Every time of a day equals that day, so that `<=` includes all of it and `>` none.
   const { at, end = at } = moment;
