@@ -33,7 +33,7 @@ export function dateTime(epochSeconds: number, month: 'long' | 'short' = 'long',
 
 /** Formats a time of day as `06:47`. */
 export function clockTime(epochSeconds: number, timeZone?: string): string {
-  return new Date(epochSeconds * 1000).toLocaleTimeString('en-GB', { timeStyle: 'short', timeZone });
+  return new Date(epochSeconds * 1000).toLocaleTimeString('en-GB', { timeStyle: 'short', hourCycle: 'h23', timeZone });
 }
 
 /** The reader's offset at that time, such as `UTC+1`. With it, a time that is pasted into `since=` means the same moment. */

@@ -36,7 +36,7 @@ export function ticksOf(period: Period): readonly Tick[] {
 
 /** Returns the time of day, or the date at midnight. */
 function tickLabel(date: Date): string {
-  if (timeDay(date) < date) return date.toLocaleTimeString('en-GB', { timeStyle: 'short' });
+  if (timeDay(date) < date) return date.toLocaleTimeString('en-GB', { timeStyle: 'short', hourCycle: 'h23' });
   return date.toLocaleDateString('en-GB', { day: 'numeric', month: 'short' });
 }
 

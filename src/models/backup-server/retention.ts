@@ -17,7 +17,7 @@ export type Retention = KeepRule | 'protected' | 'kept' | 'removed';
  * which an earlier rule kept one.
  *
  * @param snapshots newest first
- * @param localTime formats a time in the server's zone, as `2026-12-25 01:00:03`
+ * @param localTime formats a time in the server's zone, as `2026-12-25 01:00`
  */
 export function simulatePrune<S extends PrunableSnapshot>(
   { keep }: Pick<PruneJob, 'keep'>,
@@ -50,7 +50,7 @@ export function simulatePrune<S extends PrunableSnapshot>(
   return new Map(snapshots.map((snapshot) => [snapshot, outcomes.get(snapshot) ?? 'removed']));
 }
 
-/** For each rule, the period that a local time falls in: `2026-12-25 01:00:03` is in the hour `2026-12-25 01`. */
+/** For each rule, the period that a local time falls in: `2026-12-25 01:00` is in the hour `2026-12-25 01`. */
 const PERIODS: Readonly<Record<Exclude<KeepRule, 'last'>, (local: string) => string | number>> = {
   hourly: (local) => local.slice(0, 13),
   daily: (local) => local.slice(0, 10),

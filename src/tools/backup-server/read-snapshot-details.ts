@@ -1,16 +1,18 @@
 /** What a list of snapshots adds from other requests: retention and the backup's duration. */
 
+import { ApiError } from '../../api/errors.ts';
 import { complete, type Reading, withGaps } from '../../api/reading.ts';
 import { type GroupVerdict, SAME_RUN_SECONDS } from '../../models/backup-server/group-verdict.ts';
 import type { ServerSurvey, Survey } from '../../models/backup-server/read-survey.ts';
 import { type Retention, simulatePrune } from '../../models/backup-server/retention.ts';
 import { onServer } from '../../pbs/api/call.ts';
-import { readLocalTime } from '../../pbs/host/read-host.ts';
+import { readZone } from '../../pbs/host/read-host.ts';
 import { isScheduledFor } from '../../pbs/jobs/job.ts';
 import { groupName } from '../../pbs/snapshots/read-groups.ts';
 import type { Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
 import { datastoreOf, groupOf, hasSucceeded, readTasks } from '../../pbs/tasks/read-tasks.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
+import { localMinute } from '../../util/time/zone.ts';
 
 export interface SnapshotDetails {
   readonly retention: ReadonlyMap<Snapshot, Retention>;
@@ -53,7 +55,9 @@ async function readRetention(
     pruneJobs.filter((job) => isScheduledFor(job, group)).map((job) => ({ job, snapshots })),
   );
   if (jobsWithSnapshots.length === 0) return complete([]);
-  const localTime = await readLocalTime(call);
+  const zone = await readZone(call);
+  if (zone === undefined) throw new ApiError('malformed-answer', "Its time zone is unknown, so retention can't be worked out.");
+  const localTime = (time: number): string => localMinute(time, zone);
   const outcomes = jobsWithSnapshots.flatMap(({ job, snapshots }) => [...simulatePrune(job, snapshots, localTime)]);
   // Repeat the removals at the end, where they win in the caller's map: one job that removes a snapshot is enough.
   return complete([...outcomes, ...outcomes.filter(([, outcome]) => outcome === 'removed')]);

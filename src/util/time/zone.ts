@@ -22,8 +22,8 @@ export function zoneNamed(timeZone: string): TimeZone | undefined {
   if (timeZone.endsWith('UTC')) return UTC;
   let format: Intl.DateTimeFormat;
   try {
-    // Swedish dates have nearly the ISO format: `2026-12-25 03:00:00`.
-    format = new Intl.DateTimeFormat('sv', { timeZone, dateStyle: 'short', timeStyle: 'medium' });
+    // Some builds of Node.js, such as Alpine's, have only English. This gives `Dec 25, 2026, 03:00:00`.
+    format = new Intl.DateTimeFormat('en-US', { timeZone, dateStyle: 'medium', timeStyle: 'medium', hourCycle: 'h23' });
   } catch (thrown) {
     if (thrown instanceof RangeError) return undefined;
     throw thrown;
@@ -34,16 +34,20 @@ export function zoneNamed(timeZone: string): TimeZone | undefined {
     name: timeZone,
     offsetAt(time) {
       const quarter = Math.floor(time / QUARTER_S) * QUARTER_S;
-      const offset = offsets.get(quarter) ?? Date.parse(`${format.format(quarter * 1000).replace(' ', 'T')}Z`) / 1000 - quarter;
+      const offset = offsets.get(quarter) ?? Date.parse(`${format.format(quarter * 1000)} UTC`) / 1000 - quarter;
       offsets.set(quarter, offset);
       return offset;
     },
   };
 }
 
-/** A server's zone, from its name and from what its clock shows at a given time. The clock wins if they differ. */
-export function zoneOfClock(name: string, time: number, local: number): TimeZone {
-  const named = zoneNamed(name);
+/**
+ * A server's zone, from its name and from what its clock shows at a given time. The clock wins if they differ, because the zone
+ * data of Node.js can be years old. Undefined if neither is known.
+ */
+export function zoneOfClock(name: string | undefined, time: number | undefined, local: number | undefined): TimeZone | undefined {
+  if (time === undefined || local === undefined) return name === undefined ? undefined : zoneNamed(name);
+  const named = zoneNamed(name ?? UTC.name);
   const offset = Math.round((local - time) / MINUTE) * MINUTE;
   return named?.offsetAt(time) === offset ? named : fixedZone(offset);
 }

@@ -10,11 +10,16 @@ export function night(now: number, days: number, hour: number, minute: number): 
   return (start > now - 2 * HOUR ? start - DAY : start) - days * DAY + minute * 60;
 }
 
-const BERLIN = new Intl.DateTimeFormat('sv-SE', { timeZone: 'Europe/Berlin', dateStyle: 'short', timeStyle: 'medium' });
+const BERLIN = new Intl.DateTimeFormat('en-US', {
+  timeZone: 'Europe/Berlin',
+  dateStyle: 'medium',
+  timeStyle: 'medium',
+  hourCycle: 'h23',
+});
 
 /** Formats a timestamp in the nodes' local time: `2026-01-02 03:04:05`. */
 export function localTime(epochSeconds: number): string {
-  return BERLIN.format(epochSeconds * 1000);
+  return new Date(`${BERLIN.format(epochSeconds * 1000)} UTC`).toISOString().slice(0, 19).replace('T', ' ');
 }
 
 /** Returns the nodes' UTC offset at the given time, in seconds. */
