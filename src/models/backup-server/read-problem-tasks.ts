@@ -1,5 +1,5 @@
 import { capFor } from '../../api/call.ts';
-import { gather, type Reading, withGaps } from '../../api/reading.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import type { ServerCall } from '../../pbs/api/call.ts';
 import { readLogs } from '../../pbs/tasks/read-task-log.ts';
 import { readTasks, type Task } from '../../pbs/tasks/read-tasks.ts';
@@ -14,16 +14,10 @@ const DAYS_BACK = 7;
 const MAX_TASKS = 1_000;
 const MAX_LOGS = 12;
 
-/** Reads the running tasks, and those of the last week that weren't OK, newest first. */
+/** Reads the running tasks, and those that ended in the last week and weren't OK, newest first. */
 export async function readProblemTasks(call: ServerCall): Promise<Reading<readonly ProblemTask[]>> {
   const since = Math.floor(call.now() / 1000) - DAYS_BACK * DAY;
-  // The server drops a task that began before `since`, even if it is still running.
-  const { data, ...gaps } = await gather({
-    recent: readTasks(call, { errors: true, since }, MAX_TASKS),
-    running: readTasks(call, { running: true }, MAX_TASKS),
-  });
-  const olderRunning = data.running.filter(({ status, start }) => status === undefined && start < since);
-  const tasks = [...new Map([...data.recent, ...olderRunning].map((task) => [task.upid, task])).values()];
+  const { data: tasks, ...gaps } = await readTasks(call, { errors: true, since }, MAX_TASKS);
   const longRunningUpids = tasks.filter((task) => runsLong(call, task)).map(({ upid }) => upid);
   const logs = await readLogs(call, longRunningUpids.slice(0, capFor(call, MAX_LOGS)));
   const problemTasks = tasks.map((task) => ({ ...task, hang: detectHang(call, task, logs.data.get(task.upid)) }));

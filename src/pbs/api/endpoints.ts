@@ -69,7 +69,7 @@ export const endpoints = {
   '/nodes/localhost/disks/zfs': { opens: 'no-datastore', needs: ['Sys.Audit', '/system/disks'] },
   '/nodes/localhost/tasks': {
     opens: 'no-datastore',
-    query: { limit: 'int', since: 'int', until: 'int', errors: 'bool', running: 'bool', store: 'text', typefilter: 'text' },
+    query: { limit: 'int', errors: 'bool', running: 'bool', store: 'text', typefilter: 'text' },
   },
   '/nodes/localhost/tasks/{upid}/status': { opens: 'no-datastore', needs: ['Sys.Audit', '/system/tasks'] },
   '/nodes/localhost/tasks/{upid}/log': {

@@ -121,3 +121,21 @@ test('a backup that ended with warnings has a duration, but is not the later run
     ['failed', undefined],
   ]);
 });
+
+test.each([{}, { state: 'failed' }])('%j lists a task in the period in which it ended, however long it ran', async (args) => {
+  const own = await openHarness({ backupServer: {} });
+  const verification = (id: string, startAgo: number, endAgo: number) =>
+    serverTask('verificationjob', id, now - startAgo, { status: 'verification failed', seconds: startAgo - endAgo });
+  const ofServer = own.backupServer().world.tasks;
+  ofServer.splice(
+    0,
+    ofServer.length,
+    hung,
+    verification('main:day', 30 * HOUR, HOUR),
+    verification('main:month', 30 * DAY, 2 * HOUR),
+    verification('main:old', 3 * DAY, 2 * DAY),
+  );
+  const { text } = await own.call('list_backup_server_tasks', { since: '24h', ...args });
+  await own.close();
+  expect(tableOf(text).map((row) => row['on'])).toEqual(['main:day', 'main:host/files', 'main:month']);
+});
