@@ -51,6 +51,11 @@ const DROP_POLICY = { '/cluster/firewall/options': { enable: 1, policy_forward: 
 const BY_DHCP = wired(101, 'bridge=vmbr2,ip=dhcp');
 const ON_UPLINK = wired(101, 'bridge=vmbr0,ip=dhcp');
 const UNREADABLE = { [`n1 ${RULES}`]: new ApiError('timeout', 'timed out') };
+const BLACKLISTED = {
+  ...wired(101, 'bridge=vmbr2,firewall=1,ip=10.8.2.5/24,gw=10.8.2.1'),
+  '/cluster/firewall/ipset': [{ name: 'blacklist' }],
+  '/cluster/firewall/ipset/{name}': [{ cidr: '203.0.113.9' }],
+};
 const OUTSIDE = { source: '203.0.113.9' };
 
 test.each<[string, Row, Row, string, string]>([
@@ -63,7 +68,9 @@ test.each<[string, Row, Row, string, string]>([
   ["the node's rules come first", { ...datacenter(forward('DROP')), ...own(forward('ACCEPT')) }, {}, 'allowed', 'rule node:0'],
   ['a rule with an SDN set is named', own(forward('DROP', { source: '+sdn/lab-all' })), {}, 'unknown', 'rule node:0'],
   ['there are no forward rules', own({ type: 'in', action: 'DROP' }), {}, 'not filtered', 'firewall=0'],
-  ['they need nftables', { [OPTIONS]: {} }, {}, 'not filtered', 'does not use nftables'],
+  ['nftables has no blacklist for guests', { ...own(), ...BLACKLISTED }, OUTSIDE, 'not filtered', 'blocks nothing'],
+  ['iptables has', { ...own(), ...BLACKLISTED, [OPTIONS]: {} }, OUTSIDE, 'blocked', 'blacklist'],
+  ['forward rules need nftables', { [OPTIONS]: {} }, {}, 'not filtered', 'does not use nftables'],
   ["and the node's firewall", { [OPTIONS]: { nftables: 1, enable: 0 } }, {}, 'not filtered', "node's firewall is off"],
   ["they can't be read", UNREADABLE, {}, 'unknown', 'n1 forward'],
   ['which does not matter to a bridged guest', { ...UNREADABLE, ...ON_UPLINK }, OUTSIDE, 'not filtered', 'firewall=0'],

@@ -23,6 +23,24 @@ const set = (name: string, ...cidrs: string[]) => ({
 const STRANGER = { source: '203.0.113.9' };
 const ANYONE = { source: 'any' };
 const NEIGHBOUR = { source: '10.0.0.2' };
+const nftables = (options: Row = {}) => ({ '/nodes/{node}/firewall/options': { nftables: 1, ...options } });
+const OPEN = datacenter({ type: 'in', action: 'ACCEPT' });
+const CLOSED = datacenter({ type: 'in', action: 'DROP' });
+
+test.each(
+  [...[135, 139, 445].map((port) => ['tcp', port]), ...[135, 137, 138, 139, 445, 1900].map((port) => ['udp', port])].flatMap(
+    ([protocol, port]): [string, Row, Row, string, string][] => [
+      [
+        `nftables blocks ${protocol} ${port} before any rule`,
+        { ...OPEN, ...nftables() },
+        { ...NEIGHBOUR, protocol, port },
+        'blocked',
+        'rule built-in',
+      ],
+      [`iptables lets a rule open ${protocol} ${port}`, OPEN, { ...NEIGHBOUR, protocol, port }, 'allowed', 'rule dc:0'],
+    ],
+  ),
+)('to a node: %s', expectVerdict);
 
 test.each<[string, Row, Row, string, string]>([
   ['the policy drops a stranger', {}, STRANGER, 'blocked', 'policy_in DROP'],
@@ -95,11 +113,44 @@ test.each<[string, Row, Row, string, string]>([
     'unknown',
     '+sdn/lab-all',
   ],
+  [
+    'nftables opens corosync to everyone',
+    { ...CLOSED, ...nftables() },
+    { ...STRANGER, protocol: 'udp', port: 5412 },
+    'allowed',
+    'rule built-in',
+  ],
+  ['but not its old port', nftables(), { ...NEIGHBOUR, protocol: 'udp', port: 5404 }, 'blocked', 'policy_in DROP'],
+  ['nor the ports for migration', nftables(), { ...NEIGHBOUR, port: 60000 }, 'blocked', 'policy_in DROP'],
+  ['with nftables, no rule closes SSH to management', { ...CLOSED, ...nftables() }, NEIGHBOUR, 'allowed', 'rule built-in'],
+  [
+    'a helper opens its port',
+    nftables({ nf_conntrack_helpers: 'ftp,irc' }),
+    { ...STRANGER, port: 21 },
+    'allowed',
+    'rule built-in',
+  ],
+  [
+    'one for IPv4 only',
+    nftables({ nf_conntrack_helpers: 'irc' }),
+    { source: '2001:db8::9', port: 6667 },
+    'blocked',
+    'policy_in DROP',
+  ],
+  [
+    'nftables has no blacklist',
+    { ...OPEN, ...nftables(), ...set('blacklist', '203.0.113.9') },
+    STRANGER,
+    'allowed',
+    'blocks nothing',
+  ],
   ["the node's firewall is off", { '/nodes/{node}/firewall/options': { enable: 0 } }, STRANGER, 'not filtered', 'is off'],
-])('to a node: %s', async (_what, changes, args, verdict, by) => {
+])('to a node: %s', expectVerdict);
+
+async function expectVerdict(_what: string, changes: Row, args: Row, verdict: string, by: string) {
   const responses = { ...CLUSTER, ...changes };
   const { session } = stubCall((path) => responses[path] ?? []);
   const options = { form: 'structured', maxChars: 10_000 } as const;
   const { structured } = await runTool(explainFirewallPath, { node: 'n1', port: 22, ...args }, session, options);
   expect(structured?.['verdict']).toMatchObject({ verdict, decided_by: expect.stringContaining(by) });
-});
+}

@@ -67,6 +67,8 @@ export interface PathFacts {
   readonly vnets: readonly VnetSide[];
   readonly routers: readonly RouterSide[];
   readonly to: GuestSide | NodeSide;
+  /** True if the target's node is known to use nftables, which gives the IP set `blacklist` no meaning of its own. */
+  readonly ignoresBlacklist?: boolean;
 }
 
 /** Whether Proxmox VE's firewall lets the packet through. */
@@ -145,7 +147,7 @@ function verdictOf(levels: readonly LevelResult[]): Omit<PathResult, 'levels'> {
 function targetGuestLevel(side: GuestSide, facts: PathFacts): LevelResult {
   const result = applyGuestFirewall(side, 'in', facts);
   // An interface with firewall=0 bypasses the blacklist too.
-  return side.nicFirewall === false ? result : withPartialBlacklistNote(result, facts);
+  return side.nicFirewall === false ? result : withBlacklistNote(result, facts);
 }
 
 function nodeLevel({ node, nic, isOn, rules, options }: NodeSide, facts: PathFacts): LevelResult {
@@ -164,12 +166,16 @@ function nodeLevel({ node, nic, isOn, rules, options }: NodeSide, facts: PathFac
   }
   const policy = policyOf(options, 'policy_in', 'DROP');
   const result = walkChain({ level, rules, policy, direction: 'in', nic, names: facts.names }, facts);
-  return withPartialBlacklistNote(combineWithPrefilter(prefilter, result), facts);
+  return withBlacklistNote(combineWithPrefilter(prefilter, result), facts);
 }
 
-/** Mentions the blacklist if it may hold some of the sources, unless the level blocks them all anyway. */
-function withPartialBlacklistNote(result: LevelResult, facts: PathFacts): LevelResult {
-  if (!isPartlyBlacklisted(facts) || blocksEverySource(result)) return result;
+/** Mentions a blacklist that may hold some of the sources, or that is ignored, unless the level blocks them all anyway. */
+function withBlacklistNote(result: LevelResult, facts: PathFacts): LevelResult {
+  if (blocksEverySource(result)) return result;
+  const isPartlyListed = isPartlyBlacklisted(facts);
+  if (facts.ignoresBlacklist && (isPartlyListed || sourceInSet(facts.packet, 'dc', BLACKLIST, facts.names) === 'yes'))
+    return { ...result, by: `${result.by}; with nftables, the blacklist IP set blocks nothing unless a rule names it` };
+  if (!isPartlyListed) return result;
   return { ...result, by: `${result.by}, but packets from addresses in the datacenter's blacklist IP set are dropped` };
 }
 
@@ -197,6 +203,7 @@ function applyGuestFirewall(side: GuestSide, direction: 'in' | 'out', facts: Pat
     return singleStepResult(level, "interface's firewall flag", 'unknown', "the guest's configuration can't be read");
 
   // The firewall is on for this interface. The `dhcp` option comes before the IP filter and the rules.
+  // Limit: with nftables and `dhcp: 0`, DHCP is dropped even if a rule accepts it. Here, that rule decides.
   if (isAllowedDhcp(options, direction, facts.packet))
     return singleStepResult(level, 'dhcp option', 'accept', 'the dhcp option allows DHCP');
   const prefilter = direction === 'in' ? blacklist : applyIpFilter(level, side);
@@ -238,10 +245,10 @@ function combineWithPrefilter(prefilter: LevelResult | undefined, byRules: Level
 
 /**
  * Applies the datacenter's `blacklist` IP set, which comes before all rules. Undefined if it lets the packet pass, and also if
- * it may list only a part of the source, which `withPartialBlacklistNote` mentions instead.
+ * it may list only a part of the source, which `withBlacklistNote` mentions instead.
  */
 function applyBlacklist(level: string, facts: PathFacts): LevelResult | undefined {
-  if (isPartlyBlacklisted(facts)) return undefined;
+  if (facts.ignoresBlacklist || isPartlyBlacklisted(facts)) return undefined;
   const listed = sourceInSet(facts.packet, 'dc', BLACKLIST, facts.names);
   const what = 'datacenter blacklist IP set';
   if (listed === 'yes') return singleStepResult(level, what, 'drop', "the source is in the datacenter's blacklist IP set");

@@ -14,7 +14,7 @@
 
 import { boolOf } from '../../api/lenient.ts';
 import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
-import { levelEnabled } from '../../pve/firewall/read-rules.ts';
+import { levelEnabled, usesNftables } from '../../pve/firewall/read-rules.ts';
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { type Family, type IpRange, parseIpRange, withoutPrefixLength } from '../../pve/inventory/ip-ranges.ts';
@@ -83,13 +83,15 @@ export function traceAll(question: PathQuestion, firewalls: PathReading): Traced
   const sender = firewalls.from?.firewall;
   const family = 'range' in question.source ? question.source.range.family : familyOf(target, sender);
   const targetNics = targetNicsToTrace(target, question.nic).slice(0, MAX_NICS);
+  const targetNode = firewalls.routing.routers.find(({ node }) => node === target.guest.node);
+  const ignoresBlacklist = usesNftables(targetNode?.own?.options ?? {});
   const traces = targetNics.flatMap((nic) => {
     const addresses = addressesOf(target, nic, family);
     const targetGuest = toGuestEnd(target, nic, family);
     const sendingNics = sender === undefined ? ONE_UNKNOWN_NIC : sendingNicsFor(nic, sender).slice(0, MAX_NICS);
     return sendingNics.map((sendingNic): TracedNic => {
       const facts = factsBeforeTarget(question, firewalls, { family, sendingNic, targetAddresses: addresses, targetGuest });
-      const result = tracePath({ ...facts, to: toGuestSide(firewalls.to, nic) });
+      const result = tracePath({ ...facts, to: toGuestSide(firewalls.to, nic), ignoresBlacklist });
       return { nic: nic?.key ?? '?', bridge: nic?.bridge, addresses, from: sendingNic?.key, result };
     });
   });
@@ -116,7 +118,8 @@ export function traceToNode(connection: TracedConnection, firewalls: NodePathRea
       const isOn = nodeLevel && levelEnabled('node', nodeLevel.options);
       const rules = nodeRules(firewalls.to, firewalls.names, facts.packet);
       const to = { node, nic, isOn, rules, options: datacenter?.options };
-      return { nic: nic ?? '?', bridge: undefined, addresses, from: sendingNic?.key, result: tracePath({ ...facts, to }) };
+      const result = tracePath({ ...facts, to, ignoresBlacklist: usesNftables(nodeLevel?.options ?? {}) });
+      return { nic: nic ?? '?', bridge: undefined, addresses, from: sendingNic?.key, result };
     }),
   );
   return {

@@ -32,6 +32,6 @@ export function reachNotes({ scope }: FirewallLevel, options: FirewallOptions, d
 /** Whether the owner's rule that drops port 22 closes SSH depends on the node's kind of firewall. */
 function describeOrder(nodeOptions: FirewallOptions): string {
   return usesNftables(nodeOptions)
-    ? 'With nftables, they come before all others.'
+    ? "With nftables, they come before all others. They also open corosync's ports to everyone, and reject SMB."
     : 'They come last, so a listed rule can override them.';
 }

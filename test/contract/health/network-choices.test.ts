@@ -10,6 +10,9 @@ const network = (...interfaces: NodeInterface[]) => ({ networks: new Map([['n1',
 const uplink = (...addresses: string[]) => iface('vmbr0', 'bridge', { addresses, gateways: ['10.9.9.1'], ports: ['eno1'] });
 const RENTED = network(uplink('203.0.113.2/24'), iface('vmbr1', 'bridge', { addresses: ['10.0.0.1/24'] }));
 const AT_HOME = network(uplink('192.168.1.2/24'));
+const HIDES_BRIDGES = {
+  networks: new Map([['n1', { interfaces: [uplink('192.168.1.2/24')], pending: undefined, hidesBridges: true }]]),
+};
 const WITH_IPV6 = network(uplink('192.168.1.2/24', '2001:db8::2/64'));
 
 function root(...enabled: string[]): GivenFacts {
@@ -177,6 +180,31 @@ test.each<[string, string, GivenFacts, string | undefined]>([
   ['F07', 'only the rest of UDP is', datacenter(ACCEPTS, port('22'), drop({ proto: 'udp' })), 'warning'],
   ['F07', 'no rules, at home', { ...datacenter(ACCEPTS), ...AT_HOME }, 'info'],
   ['F07', 'no rules, on a public address', { ...datacenter(ACCEPTS), ...RENTED }, 'warning'],
+  [
+    'F08',
+    "an interface that wasn't read",
+    { ...datacenter({ enable: 1 }, port('8006', { iface: 'vmbr0' })), networks: undefined },
+    'warning',
+  ],
+  [
+    'F08',
+    'a bridge that is hidden',
+    { ...datacenter({ enable: 1 }, port('8006', { iface: 'vmbr9' })), ...HIDES_BRIDGES },
+    'warning',
+  ],
+  [
+    'F08',
+    'a private one beside hidden ones',
+    { ...datacenter({ enable: 1 }, port('8006', { iface: 'vmbr0' })), ...HIDES_BRIDGES },
+    'info',
+  ],
+  ['F08', 'SMB with iptables', { ...datacenter({ enable: 1 }, port('445')), ...RENTED, ...ownFirewall({}) }, 'warning'],
+  [
+    'F08',
+    'SMB, which nftables rejects',
+    { ...datacenter({ enable: 1 }, port('445')), ...RENTED, ...ownFirewall({ nftables: 1 }) },
+    undefined,
+  ],
   ['F08', 'global IPv6 behind a router', { ...datacenter({ enable: 1 }, port('22')), ...WITH_IPV6 }, 'info'],
   [
     'Q12',
