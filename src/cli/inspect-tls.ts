@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import { connect, type PeerCertificate } from 'node:tls';
 import { certificatesOf } from '../api/tls.ts';
-import { localNetworkHint } from '../api/transport-error.ts';
+import { firstError, localNetworkHint } from '../api/transport-error.ts';
 import type { TlsSettings } from '../config/settings.ts';
 import { cleanText } from '../redact/plain-text.ts';
 import { systemClock } from '../util/time/clock.ts';
@@ -52,7 +52,7 @@ export async function inspectTls(url: string, tls: TlsSettings, timeoutMs = LIMI
       socket.destroy();
     });
     socket.on('error', (error) => {
-      resolveAsFailed([error.message, localNetworkHint(error)].filter(Boolean).join('. '));
+      resolveAsFailed([firstError(error).message, localNetworkHint(error)].filter(Boolean).join('. '));
       socket.destroy();
     });
     // Handles a server that closes the connection without an error. Has no effect if the promise has already been resolved.

@@ -1,4 +1,6 @@
+import net from 'node:net';
 import manifest from '../../package.json' with { type: 'json' };
+import { LIMIT_MS } from '../util/time/limits.ts';
 import { setInvocation } from '../util/words/own-command.ts';
 import { EXIT } from './exit-codes.ts';
 import { invocationOf, thisInstallation } from './installation.ts';
@@ -15,6 +17,10 @@ export async function run(argv: readonly string[]): Promise<void> {
     process.exitCode = EXIT.failed;
     return;
   }
+  // The default reaches every connection, also those of `fetch`, which has no option for it. A longer one in NODE_OPTIONS stays.
+  net.setDefaultAutoSelectFamilyAttemptTimeout(
+    Math.max(net.getDefaultAutoSelectFamilyAttemptTimeout(), LIMIT_MS.connectToAddress),
+  );
   setInvocation(invocationOf(thisInstallation(), argv));
   // Imported only now, because the commands' texts include the invocation, which is how the user starts this program.
   const { runCommand } = await import('./commands.ts');

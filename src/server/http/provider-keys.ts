@@ -1,6 +1,7 @@
 /** The signing keys of the team's identity provider: cached, renewed when they rotate, and kept while the provider is down. */
 import { createLocalJWKSet, errors, type JWTVerifyGetKey } from 'jose';
 import { z } from 'zod';
+import { firstError } from '../../api/transport-error.ts';
 import { abortAfter, systemClock } from '../../util/time/clock.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import { parseWebUrl } from './oauth-options.ts';
@@ -109,6 +110,6 @@ async function getJson(url: string): Promise<unknown> {
 
 function describeFailure(thrown: unknown): string {
   if (thrown instanceof z.ZodError || thrown instanceof SyntaxError) return 'the response is not what an identity provider sends';
-  const cause = thrown instanceof Error && thrown.cause instanceof Error ? thrown.cause : thrown;
+  const cause = thrown instanceof Error && thrown.cause instanceof Error ? firstError(thrown.cause) : thrown;
   return cause instanceof Error ? cause.message : String(cause);
 }

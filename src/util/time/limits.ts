@@ -74,6 +74,8 @@ export const LIMIT_MS = {
   // Requests
   /** Connecting. Short if there is another entry node to try, otherwise long enough for a distant node. */
   connect: { several: 4_000, only: 12_000 },
+  /** Connecting to each address of a name but the last. Node.js's own 250 ms are too short for a distant host. */
+  connectToAddress: 1_500,
   /** Many backup servers are switched off by day, and answers about the cluster wait for this. */
   connectToBackupServer: 3_000,
   /** Without a response by then, the entry node and the target node are asked whether they still respond. */
