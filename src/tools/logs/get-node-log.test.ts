@@ -2,6 +2,8 @@ import { giveJournal } from 'fake-proxmox/world/journal.ts';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { repeated } from '../../../test/support/digest.ts';
 import { type Harness, openHarness } from '../../../test/support/harness.ts';
+import { HomeLab } from '../../../test/support/home-lab.ts';
+import { linesOf } from '../../../test/support/read-answer.ts';
 
 /** The log's lines, without the fence markers around them. */
 function fenced(text: string): string[] {
@@ -202,4 +204,23 @@ test.each(['8.4', '7.4'] as const)('works on release %s', async (release) => {
     expect(fenced(text)).toHaveLength(2);
   }
   await h.close();
+});
+
+test.each([
+  [{ source: 'ceph', grep: 'down' }, /only today/],
+  [{ source: 'firewall', grep: 'down' }, /only today/],
+  [{ vmid: 100 }, /only today/],
+  [{ source: 'firewall', since: '30d' }, /last 7/],
+  [{ source: 'firewall', since: '7d' }, undefined],
+  [{ source: 'ceph', lines: 1 }, undefined],
+  [{ source: 'cluster' }, undefined],
+])('%j says how far the rotated log reaches: %s', async (args, reach) => {
+  const lab = new HomeLab();
+  lab.privileges.push('Sys.Syslog', 'VM.Console');
+  lab.addGuest(100);
+  for (const log of ['ceph', 'firewall', 'qemu/{vmid}/firewall'])
+    lab.responses[`/nodes/{node}/${log}/log`] = [{ n: 1, t: 'a line' }];
+  const { text, isError } = await lab.ask('get_node_log', { node: 'pve1', ...args });
+  expect(isError).toBeFalsy();
+  expect(linesOf(text, 'Note').filter((note) => note.includes('rotated'))).toEqual(reach ? [expect.stringMatching(reach)] : []);
 });
