@@ -1,6 +1,6 @@
 /**
- * Pages through the guests where a backup server's storage can only be listed one guest at a time. Such a scan goes by
- * VMID, and the cursor holds the last one read.
+ * Pages through the guests where a backup server's storage can only be listed one guest at a time. The cursor holds the
+ * last VMID read, so a caller that pages with it gives the guests in that order.
  */
 
 import type { SortKey } from '../../answer/spec.ts';

@@ -35,22 +35,25 @@ describe('list_guests with a slow backup server that is asked guest by guest', (
     return { lab, ask, allRows: (await ask()).guests };
   }
 
-  test("ends the page before the first guest whose backups weren't read, and continues with that guest", async () => {
-    const { lab, ask, allRows } = await openLab('vmid');
-    lab.takes = (job) => (isAboutOneGuest(job) ? 700 : 0);
-    const { guests, cursor } = await ask();
-    expect(guests.length).toBeGreaterThan(1);
-    expect(guests.length).toBeLessThan(allRows.length);
-    lab.recover();
-    expect([...guests, ...(await ask(cursor)).guests]).toEqual(allRows);
-  });
+  test.each(['vmid', 'name'])(
+    "sort=%s ends the page before the first guest whose backups weren't read, and continues there",
+    async (sort) => {
+      const { lab, ask, allRows } = await openLab(sort);
+      lab.takes = (job) => (isAboutOneGuest(job) ? 700 : 0);
+      const { guests, cursor } = await ask();
+      expect(guests.length).toBeGreaterThan(10);
+      expect(guests.length).toBeLessThan(allRows.length);
+      lab.recover();
+      expect([...guests, ...(await ask(cursor)).guests]).toEqual(allRows);
+    },
+  );
 
-  test("keeps the page's first guest even if its backups weren't read, so that paging advances", async () => {
+  test('reads the first rows first, so that paging advances even if it is very slow', async () => {
     const { lab, ask, allRows } = await openLab('name');
     lab.takes = (job) => (isAboutOneGuest(job) ? 6_000 : 0);
     const { guests, cursor } = await ask();
-    expect(guests).toEqual([{ vmid: allRows[0].vmid, last_backup: 'unknown', backup_state: 'unknown' }]);
+    expect(guests[0]).toEqual(allRows[0]);
     lab.recover();
-    expect((await ask(cursor)).guests).toEqual(allRows.slice(1));
+    expect((await ask(cursor)).guests).toEqual(allRows.slice(guests.length));
   });
 });
