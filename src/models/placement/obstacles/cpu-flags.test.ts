@@ -61,3 +61,13 @@ test("HA's status reads the processors for a VM that needs a flag", async () => 
   const { structured } = await askSmall({ nodes, guests: { 100: { ...vm('x86-64-v2-AES'), ha: 'started' } } }, 'get_ha_status');
   expect(JSON.stringify(structured)).toContain('lacks aes');
 });
+
+test.each<[SmallGuest, string]>([
+  [vm('Haswell'), 'yes'],
+  [{ ...vm('Haswell'), pending: { cpu: 'Icelake-Server' } }, 'unknown'],
+])('between nodes that are alike, only a model that has run is known to start: %j', async (guest, verdict) => {
+  expect(await migrationOf(guest, { flags: ALL }, { flags: ALL })).toMatchObject({
+    live_migration: 'yes',
+    offline_migration: verdict,
+  });
+});

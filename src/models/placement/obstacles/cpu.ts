@@ -118,7 +118,7 @@ function targetRunsType(onTarget: GuestOnTarget): 'yes' | 'no' | 'unknown' {
   // The type is a model, such as `EPYC`, whose flags we don't know. One of AMD's is ruled out on Intel.
   if (AMD_TYPE.test(cpuType) && /Intel/.test(target.model)) return 'no';
   // What runs on the VM's own node also runs on a processor with all of its flags. A missing flag may or may not be needed.
-  if (source === undefined || !hasKnownFlags(source)) return 'unknown';
+  if (isTypePending || source === undefined || !hasKnownFlags(source)) return 'unknown';
   return [...source.flags].every((flag) => target.flags.has(flag)) ? 'yes' : 'unknown';
 }
 
