@@ -12,7 +12,7 @@
  */
 
 import { inSentence } from '../../answer/units.ts';
-import { capGaps, unreadGaps } from '../../api/make-gaps.ts';
+import { skippedGaps, unreadGaps } from '../../api/make-gaps.ts';
 import { type Gaps, mergeGaps } from '../../api/reading.ts';
 import { type CheckGap, standingOf } from '../../health/engine/missing-data.ts';
 import { hidesProblem } from '../../health/run/check-gaps.ts';
@@ -46,5 +46,5 @@ function describeUnexplained(gaps: readonly CheckGap[]): Gaps {
 function describeSwitchedOff(gaps: readonly CheckGap[]): Gaps {
   // The plan looks for its guests' ISO images itself, whatever the settings say.
   const unread = gaps.filter((gap) => !isGapIn('missingImages', gap));
-  return capGaps(unread.length > 0, inSentence(missingDataNames(unread)), 'switched off in the settings');
+  return skippedGaps(unread.length > 0, inSentence(missingDataNames(unread)), 'switched off in the settings');
 }

@@ -55,3 +55,8 @@ test.each([
   change(lab);
   expect(linesOf((await lab.ask('list_guests', { sort: 'disk_written' })).text, 'Note').filter(isAboutZfs)).toEqual([]);
 });
+
+test('coverage_why names the I/O that is not counted', async () => {
+  const { structured } = await labWith().ask('get_node_status', {}, { form: 'structured' });
+  expect(isAboutZfs(structured.coverage_why)).toBe(true);
+});
