@@ -1,6 +1,9 @@
 /**
  * Records the requests that may hold one of a server's workers, so that other processes know of them. Each has a small file from
  * before it is sent until it is answered. Without a usable folder, only this process knows.
+ *
+ * Limit: other machines don't see these files. So on the second day of a hang, a report on one and an assistant on another can
+ * take a node's last worker.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import {
