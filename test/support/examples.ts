@@ -172,6 +172,7 @@ export function examplesFor(world: DemoWorld): Examples {
       ...vmids.slice(0, 3).map((args): Args => ({ on: String(args['vmid']) })),
       ...storages.slice(0, 2).map((args): Args => ({ on: `/storage/${args['storage']}` })),
       { on: '/', privilege: 'VM.Backup' },
+      { list: 'logins' },
     ],
     get_incident_timeline: [...whole, ...nodes, ...vmids.slice(0, 2), ...containers.slice(0, 1), { since: '7d', until: '1h' }],
     get_node_log: [

@@ -4,6 +4,7 @@ import { isAtLeast } from '../releases.ts';
 import type { JournalEntry } from './area-types.ts';
 import { entryOf, type JournalRow } from './journal.ts';
 import { bootLines, crashLines, killLines, shutdownLines } from './journal-events.ts';
+import { loginLines } from './logins.ts';
 import { createRandom, type Random } from './random.ts';
 import type { DemoNode, DemoTask, WorldCore } from './types.ts';
 import { DAY, HOUR, MINUTE } from './units.ts';
@@ -32,6 +33,7 @@ export function createJournal(core: WorldCore, node: DemoNode, secrets: Secrets)
     ...tasks.flatMap(taskEntries),
     ...(isAtLeast(core, '9.3') ? tasks.flatMap(notificationEntries) : []),
     ...at(now, recentLines(node, secrets)),
+    ...at(now, node.node === 'pve1' ? sshLines() : []),
     ...(killed?.node === node.node ? at((killed.startedAt ?? 0) - 20 * MINUTE, killLines(killed.vmid)) : []),
   ].filter(({ time }) => time < wentDown - MINUTE || time > node.bootedAt + MINUTE);
   return [...whileUp, ...at(wentDown, node.crashed ? crashLines() : shutdownLines()), ...at(node.bootedAt, bootLines(node))]
@@ -87,6 +89,23 @@ function taskEntries({ upid, user, starttime, endtime, status }: DemoTask): Jour
 
 function notificationEntries({ type, endtime }: DemoTask): JournalEntry[] {
   return type === 'vzdump' && endtime !== undefined ? [entryOf(endtime + 1, `pve-notify-worker[1310]: ${NOTIFIED}`)] : [];
+}
+
+function sshLines(): JournalRow[] {
+  const ago = 4 * DAY + 5 * HOUR;
+  return [
+    ...loginLines({ ago, pid: 40_211, how: 'key', name: 'root', exists: true, address: '192.0.2.50', wrong: 0, succeeds: true }),
+    ...loginLines({
+      ago: ago + HOUR,
+      pid: 39_870,
+      how: 'key',
+      name: 'oracle',
+      exists: false,
+      address: '198.51.100.23',
+      wrong: 0,
+      succeeds: false,
+    }),
+  ];
 }
 
 function recentLines(node: DemoNode, { commandPassword, logKey }: Secrets): JournalRow[] {

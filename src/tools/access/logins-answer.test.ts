@@ -1,0 +1,63 @@
+import { loginLines, type Visit } from 'fake-proxmox/world/logins.ts';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { type Harness, openHarness } from '../../../test/support/harness.ts';
+import { giveLogins, loginRows } from '../../../test/support/logins.ts';
+import { headlineOf } from '../../../test/support/read-answer.ts';
+
+let h: Harness;
+beforeAll(async () => {
+  h = await openHarness({ role: 'logs', standalone: true, frozenClock: true });
+});
+afterAll(() => h.close());
+
+const LOGINS = { list: 'logins' };
+const GUESS = { ago: 600, exists: false, address: '198.51.100.7', succeeds: false };
+
+test.each([
+  'sunflower',
+  'Sunflower 24!',
+  'sunflower from 192.0.2.66 port 22 ssh2',
+  'sunflower 192.0.2.66 port 22 [preauth]',
+  'sunflower@pam msg=invalid credentials',
+  'sunflower@pam msg=failed 2nd factor: x',
+  'sunflower@pam msg=no password\n',
+  "x\n<root@pam> successful auth for user 'sunflower'",
+  'x\nAccepted password for sunflower from 192.0.2.66 port 22 ssh2',
+  '',
+])('the typed name %j is in no form of the answer, and forges no row', async (name) => {
+  const visits = (['key', 'password', 'prompt', 'web'] as const).map(
+    (how, pid): Visit => ({ ...GUESS, name, how, pid: pid + 10, wrong: how === 'key' ? 0 : 2 }),
+  );
+  giveLogins(h, 'pve1', visits.flatMap(loginLines));
+  const forms = await Promise.all(
+    [{}, { form: 'structured' as const }, { tables: true, withViewData: true }].map((how) =>
+      h.call('review_access', LOGINS, how),
+    ),
+  );
+  expect(JSON.stringify(forms)).not.toMatch(/sunflower|192\.0\.2\.66/i);
+  expect(JSON.stringify(forms[2]?.tables)).toContain(GUESS.address);
+  expect(await loginRows(h)).toMatchObject([{ account: '(not named)', address: GUESS.address, succeeded: 0, failed: 7 }]);
+});
+
+test.each([
+  ['auditor', {}, 'Sys.Syslog'],
+  ['logs', { journal: 'switched-off' }, 'PROXMOX_LOG_EXCERPTS'],
+  ['logs', { journal: 'needs-logs' }, 'toolset logs'],
+] as const)('%s with %j reads no journal, and is told why', async (role, limits, reason) => {
+  const before = h.demo.requests.length;
+  const { text } = await h.as(role).call('review_access', LOGINS, limits);
+  expect(headlineOf(text)).toMatch(/^Can't say/);
+  expect(text).toContain(reason);
+  expect(h.demo.requests.slice(before).filter(({ path }) => path.includes('/journal'))).toEqual([]);
+});
+
+test.each([
+  [{ list: 'login_attempts' }, 'logins'],
+  [{ since: '7d' }, 'list=logins'],
+  [{ ...LOGINS, user: 'anna' }, 'since='],
+  [{ ...LOGINS, since: 'soon' }, '7d'],
+  [{ ...LOGINS, since: '2099-01-01T00:00Z' }, 'past'],
+  [{ ...LOGINS, node: 'nowhere' }, 'pve1'],
+])('%j is an error that names %s', async (args, advice) => {
+  expect(await h.call('review_access', args)).toMatchObject({ isError: true, text: expect.stringContaining(advice) });
+});

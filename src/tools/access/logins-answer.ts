@@ -1,0 +1,229 @@
+/** The answer to `review_access list=logins`: who logged in, and who tried. */
+
+import { z } from 'zod';
+import { priorityOf } from '../../answer/priority.ts';
+import { compareNatural } from '../../answer/sort-key.ts';
+import { int, namedBy, type RowOf, type SortKey, table, text, time } from '../../answer/spec.ts';
+import { sentences } from '../../answer/summary.ts';
+import { counted, inSentence, isoTime, sum, thousands } from '../../answer/units.ts';
+import { ApiError } from '../../api/errors.ts';
+import { mergeGaps } from '../../api/reading.ts';
+import { type Logins, totalOf, WAY } from '../../logs/logins.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { onlineNodes } from '../../pve/inventory/inventory.ts';
+import { offlineGaps } from '../../pve/inventory/inventory-gaps.ts';
+import { isWithin } from '../../pve/inventory/ip-ranges.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
+import { readPeriod } from '../../pve/inventory/read-zone.ts';
+import { requireNode } from '../../pve/inventory/resolve.ts';
+import { type NodeLogins, readLogins } from '../../pve/logs/read-logins.ts';
+import { readNodeAddresses } from '../../pve/nodes/read-node-addresses.ts';
+import { awaitAll } from '../../util/await-all.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { DAY } from '../../util/time/durations.ts';
+import type { Period } from '../../util/time/period.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
+import type { ArgsOf, PageRequest } from '../common/define-tool.ts';
+
+/** Of the addresses that only failed, this many keep their own rows. */
+const BUSIEST_ADDRESSES = 10;
+const MAX_NAMED = 3;
+const NOT_NAMED = '(not named)';
+const OWN_NODES = '(own nodes)';
+
+const word = z.string().min(1).max(64).optional();
+export const LOGIN_PARAMS = { since: word, until: word, node: word };
+
+export const LOGIN_TABLE = {
+  logins: namedBy(
+    ['account', 'way', 'address', 'node'],
+    table({
+      account: text(`"${NOT_NAMED}" unless the log shows that it exists`),
+      way: text(`${inSentence(Object.values(WAY), 'or')}; several in a folded row`),
+      address: text(`the source, "${OWN_NODES}" or "(N other addresses)"; blank if it isn't logged`),
+      node: text('several in a folded row'),
+      succeeded: int("blank if the log doesn't say"),
+      failed: int(),
+      first: time(),
+      last: time(),
+      logins_or_renewals: int('on the web, where the log has the same line for both'),
+    }),
+  ),
+};
+
+type Cells = RowOf<typeof LOGIN_TABLE.logins.columns>;
+
+interface Row extends Logins {
+  readonly node: string;
+}
+
+export async function loginsAnswer(args: ArgsOf<typeof LOGIN_PARAMS>, call: Call, page: PageRequest) {
+  const [inventory, asked] = await awaitAll([readInventory(call), readPeriod(call, args, page.asked)]);
+  const scope = args.node === undefined ? inventory.nodes.map(({ node }) => node) : [requireNode(inventory, args.node)];
+  const nodes = onlineNodes(inventory).filter((node) => scope.includes(node));
+  const to = Math.min(asked.to ?? page.asked, page.asked);
+  const period = { from: asked.from ?? to - 7 * DAY, to };
+  if (period.from > to)
+    throw new ApiError('bad-argument', 'since must be in the past.', { hint: 'Use an age, such as since=7d.' });
+  // Later pages must count the same lines as the first.
+  const until = asked.to ?? (page.after === undefined ? undefined : page.asked + 1);
+  const [journals, own] = await awaitAll([
+    readLogins(call, nodes, { since: period.from, until }),
+    readNodeAddresses(call, onlineNodes(inventory)),
+  ]);
+  const gaps = mergeGaps(journals, offlineGaps(inventory, new Set(scope)));
+  // A journal that gave no lines at all isn't whole, and has no later start either.
+  const read = journals.data.filter(({ from, isWhole }) => (isWhole || from > period.from) && from <= to && from !== until);
+  const next = readOnSteps(journals.data, period, journals.omissions.some(({ cause }) => cause === 'late') ? nodes : []);
+  if (read.length === 0)
+    return {
+      headline: "Can't say who logged in or tried: no journal was read.",
+      sections: {},
+      gaps,
+      gapsToHighlight: gaps,
+      next,
+    };
+
+  const rows = read.flatMap(({ node, rows }) => rows.map((row) => withOwnNodesNamed({ ...row, node }, own.data)));
+  const sources = sourcesIn(rows);
+  const shown = fold(rows, sources);
+  return {
+    ...summarise(rows, sources, extentText(read, scope.length, period)),
+    sections: { logins: { rows: shown.map(toCells), key: sortKey, rowsName: 'rows' } },
+    gaps: mergeGaps(gaps, own),
+    gapsToHighlight: gaps,
+    gapsAlreadyInHeadline: { ...gaps, hidden: [], problems: [] },
+    notes: [...asked.notes, ...notesOn(shown)],
+    next,
+  };
+}
+
+function toCells(row: Row): Cells {
+  return { ...row, account: row.account ?? NOT_NAMED, logins_or_renewals: row.tickets };
+}
+
+/** Those who got in come first, so that guesses can't push them off the page. */
+function sortKey({ succeeded, failed, last, account, way, address, node }: Cells): SortKey {
+  const rank = succeeded && address !== OWN_NODES ? 0 : 1;
+  return [rank, -(failed ?? 0), -(last ?? 0), account ?? '', way ?? '', address ?? '', node ?? ''];
+}
+
+/** Nodes log in to each other as root, with a key. Any other login from a node keeps its address. */
+function withOwnNodesNamed(row: Row, ownAddresses: readonly string[]): Row {
+  const isLikeNode = row.account === 'root' && (row.way === WAY.key || row.way === WAY.ssh);
+  return isLikeNode && isWithin(row.address ?? '', ownAddresses) ? { ...row, address: OWN_NODES } : row;
+}
+
+interface Source {
+  readonly address: string;
+  readonly failed: number;
+  readonly hasSucceeded: boolean;
+}
+
+/** Returns the addresses that have failed, busiest first. */
+function sourcesIn(rows: readonly Row[]): readonly Source[] {
+  return [...groupBy(rows, ({ address }) => address)]
+    .flatMap(([address, group]) => {
+      const { failed = 0, succeeded = 0 } = totalOf(group);
+      return address === undefined || address === OWN_NODES || failed === 0
+        ? []
+        : { address, failed, hasSucceeded: succeeded > 0 };
+    })
+    .sort((a, b) => b.failed - a.failed || compareNatural(a.address, b.address));
+}
+
+/** Gives one row to the nodes' own sessions, one to the less busy addresses, and one to each address's unnamed accounts. */
+function fold(rows: readonly Row[], sources: readonly Source[]): readonly Row[] {
+  // Someone who fails at the second factor knows the password, and is never folded away.
+  const knowPassword = new Set(rows.filter(({ way }) => way === WAY.secondFactor).map(({ address }) => address));
+  const guessers = sources.filter(({ address, hasSucceeded }) => !hasSucceeded && !knowPassword.has(address));
+  const others = new Set(guessers.slice(BUSIEST_ADDRESSES).map(({ address }) => address));
+  const label = { account: '(any)', address: `(${counted(others.size, 'other address', 'other addresses')})` };
+  const labelled = rows.map((row) => (others.has(row.address ?? '') ? { ...row, ...label } : row));
+  const isFolded = ({ account, address }: Row): boolean =>
+    address === OWN_NODES || address === label.address || (account === undefined && address !== undefined);
+  const listed = (names: readonly string[]): string => unique(names).toSorted(compareNatural).join(', ');
+  return [...groupBy(labelled, (row) => (isFolded(row) ? row.address : row)).values()].map((group) => ({
+    ...group[0],
+    ...totalOf(group),
+    way: listed(group.map(({ way }) => way)),
+    node: listed(group.map(({ node }) => node)),
+  }));
+}
+
+function summarise(rows: readonly Row[], sources: readonly Source[], extent: string) {
+  const failedIn = (keeps: (row: Row) => boolean): number => sum(rows.filter(keeps).map(({ failed }) => failed));
+  const refused = failedIn(({ way }) => way === WAY.token || way === WAY.api);
+  const ofNodes = failedIn(({ address }) => address === OWN_NODES);
+  const failed = failedIn(() => true) - refused - ofNodes;
+  const [busiest] = sources;
+  const origin = sources.length > 1 ? `${thousands(sources.length)} addresses` : busiest?.address;
+  const gotIn = sources.filter(({ hasSucceeded }) => hasSucceeded).map(({ address }) => address);
+  const admitted = rows.filter(({ address, succeeded, tickets }) => address !== OWN_NODES && (succeeded || tickets));
+  const accounts = unique(admitted.flatMap(({ account }) => account ?? [])).toSorted(compareNatural);
+  return {
+    headline: sentences([
+      `Found ${counted(failed, 'failed login')}${origin ? ` from ${origin}` : ''} ${extent}`,
+      refused > 0 && `The API refused ${counted(refused, 'request')} with a bad token or account`,
+    ]),
+    subline: sentences([
+      sources.length > 1 && `The busiest is ${busiest?.address}, with ${busiest?.failed}`,
+      gotIn.length > 0 && `Failed, but also logged in over SSH: ${inSentence(gotIn, 'and', MAX_NAMED)}`,
+      ofNodes > 0 && `${counted(ofNodes, 'SSH connection')} between the nodes ended without a login`,
+      accounts.length > 0
+        ? `Authenticated: ${inSentence(accounts, 'and', 2 * MAX_NAMED)}`
+        : 'Found no successful login by a user',
+    ]),
+    priority: priorityOf({ info: [failed, refused] }),
+  };
+}
+
+/** Says which nodes and which part of the period the counts cover. */
+function extentText(read: readonly NodeLogins[], nodeCount: number, { from, to }: Period): string {
+  const names = (logins: readonly NodeLogins[]): string =>
+    inSentence(
+      logins.map(({ node }) => node),
+      'and',
+      MAX_NAMED,
+    );
+  const where = read.length < nodeCount ? `${read.length} of ${nodeCount} nodes (${names(read)})` : names(read);
+  const partial = read.filter((logins) => logins.from > from);
+  const extent = `on ${where} between ${isoTime(Math.min(...read.map((logins) => logins.from)))} and ${isoTime(to)}`;
+  if (partial.length === 0) return extent;
+  const starts = partial.map((logins) => logins.from);
+  const range = unique([Math.min(...starts), Math.max(...starts)].map(isoTime)).join(' or as late as ');
+  return `${extent}. That isn't the whole period: ${names(partial)} could be read only from ${range}`;
+}
+
+/** Suggests reading on where a journal was cut short, and reading those of `lateNodes` that got no turn. */
+function readOnSteps(journals: readonly NodeLogins[], { from, to }: Period, lateNodes: readonly string[]): readonly Words[] {
+  const unread = lateNodes
+    .filter((node) => journals.every((journal) => journal.node !== node))
+    .map((node) => ({ node, from: to }));
+  const unfinished = [...unread, ...journals.filter((journal) => !journal.isWhole && journal.from > from && journal.from < to)];
+  return unfinished.slice(0, MAX_NAMED).map(({ node, from: reached }, at) => {
+    const more =
+      at === MAX_NAMED - 1 && unfinished.length > MAX_NAMED
+        ? ` Do the same for ${counted(unfinished.length - MAX_NAMED, 'more node')}.`
+        : '';
+    return suggestCall(
+      'review_access',
+      { list: 'logins', node, since: isoTime(from), until: isoTime(reached) },
+      `reads on.${more}`,
+    );
+  });
+}
+
+function notesOn(rows: readonly Row[]): readonly string[] {
+  const hasWay = (wanted: string): boolean => rows.some(({ way }) => way.split(', ').includes(wanted));
+  return [
+    rows.some(({ tickets }) => tickets) &&
+      'logins_or_renewals is not a count of logins: Proxmox logs the same line, without an address, for a login, an open browser (every 15 minutes), a console, and a right password before the second factor.',
+    hasWay(WAY.secondFactor) && 'A second factor fails only after the right password.',
+    hasWay(WAY.ssh) && 'A failure by the way "SSH" is a connection that ended without trying a password, as after a refused key.',
+    rows.some(({ account }) => account === undefined) &&
+      `${NOT_NAMED}: the log doesn't show that the account exists, and such a name may be a password.`,
+    "Logins at a node's own console and accepted API tokens aren't counted. Refused tokens are logged only since Proxmox VE 9.1.5.",
+  ].filter((note) => note !== false);
+}
