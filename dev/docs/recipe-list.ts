@@ -18,6 +18,7 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
       { ask: 'How is my cluster doing?', calls: one('get_cluster_overview') },
       { ask: 'What should I look at today?', calls: one('check_health') },
       { ask: 'Is a node down, or short of memory?', calls: one('list_nodes') },
+      { ask: 'How many physical cores must we license?', calls: one('list_nodes', { fields: ['sockets', 'physical_cores'] }) },
       { ask: 'How busy was pve1 over the last 24 hours?', calls: one('get_metrics', { node: 'pve1', timeframe: 'day' }) },
       {
         ask: 'Is there room for all guests if a node fails, and when will the disks be full?',

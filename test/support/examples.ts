@@ -53,7 +53,11 @@ export function examplesFor(world: DemoWorld): Examples {
     ],
     check_health: [...whole, ...nodes.slice(0, 1), ...vmids.slice(0, 1), { deep: true }, { ignored: true }],
     list_pools: [...whole, ...pools],
-    list_nodes: [...whole, { fields: ['node', 'version', 'kernel'] }],
+    list_nodes: [
+      ...whole,
+      { fields: ['node', 'version', 'kernel'] },
+      { fields: 'sockets physical_cores cpu_model subscription subscription_ends address gateway dns timezone'.split(' ') },
+    ],
     list_node_disks: [
       ...nodes,
       ...disks.map(({ node, devpath }): Args => ({ node, smart: devpath, health: true })),
