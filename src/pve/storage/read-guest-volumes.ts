@@ -15,6 +15,8 @@ export interface GuestVolumes {
   readonly all: readonly StoredVolume[];
   /** Whether a guest's volume exists; undefined if its storage was not read. */
   has(volid: string, guest: Pick<Guest, 'vmid' | 'node' | 'type'>): boolean | undefined;
+  /** Whether all volumes of a node's local storage were read. Absent if only single volumes were looked up. */
+  isListed?(node: string, storage: string): boolean;
   /** The storages that hold a guest's volumes, including replicas. `node` is set only for local storages. */
   of(vmid: number): readonly { readonly storage: string; readonly node: string | undefined }[];
 }
@@ -28,9 +30,10 @@ export interface GuestVolumes {
 export async function readGuestVolumes(call: Call, inventory: Inventory): Promise<Reading<GuestVolumes | undefined>> {
   const privilegeGaps = await call.rights.canSeeAll({ privilege: 'VM.Config.Disk', under: '/vms', what: 'guest disks' });
   if (coverageOf(privilegeGaps) !== 'complete') return { data: undefined, ...privilegeGaps };
+  const listings = planListings(inventory);
   const { results, gaps } = await fanOut(
     call,
-    planListings(inventory),
+    listings,
     ({ row }) => ({ node: row.node, storage: row.storage }),
     (listing) => readListing(call, listing),
   );
@@ -48,7 +51,11 @@ export async function readGuestVolumes(call: Call, inventory: Inventory): Promis
     results
       .flatMap(({ data }) => data.find((volume) => volume.vmid === vmid) ?? [])
       .map(({ storage, node }) => ({ storage, node }));
-  return withGaps({ all: results.flatMap(({ data }) => data), has, of }, gaps);
+  const isListed: GuestVolumes['isListed'] = (node, storage) => {
+    const own = listings.filter(({ row }) => row.node === node && row.storage === storage);
+    return own.length > 0 && own.every(({ key }) => namesByKey.has(key));
+  };
+  return withGaps({ all: results.flatMap(({ data }) => data), has, isListed, of }, gaps);
 }
 
 const CONTENT_TYPES = { qemu: 'images', lxc: 'rootdir' } as const;

@@ -66,10 +66,10 @@ describe('check_capacity', () => {
     expect(rows.filter((r) => r['storage'] === 'nas-backup')).toHaveLength(1);
   });
 
-  test('nearly full thin pool metadata is in the first line; overcommitment needs a privilege', async () => {
+  test('nearly full thin pool metadata is in the first line; the exact overcommitment needs a privilege', async () => {
     const auditor = await as('auditor');
     expect(auditor.text.split('\n')[0]).toMatch(/metadata of thin pool pve\/data on pve1 is 9\d% full/);
-    expect(auditor.text).toMatch(/^Not checked\b.*provisioned size of guest disks in thin pools/m);
+    expect(tableOf(auditor.text, 'thin_pools')[0]?.['provisioned_at_least']).toMatch(/GiB$/);
     expect(tableOf(auditor.text, 'thin_pools')[0]).not.toHaveProperty('overcommit');
     const full = await as('full');
     expect(Number(tableOf(full.text, 'thin_pools')[0]?.['overcommit'])).toBeGreaterThan(0.1);
