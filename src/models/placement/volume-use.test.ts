@@ -1,14 +1,17 @@
 import { expect, test } from 'vitest';
 import { config, definition, guest, replication } from '../../../test/support/health-facts.ts';
+import { referencesIn } from './volume-references.ts';
 import { createVolumeJudge, type VolumeFacts } from './volume-use.ts';
 
-const { disks } = config('qemu', { scsi0: 'tank:vm-100-disk-0', scsi1: 'tank:vm-900-disk-0', unused0: 'tank:vm-100-disk-1' });
-const pool = { plugin: 'zfspool', place: 'tank' };
+const named = (raw) => referencesIn(config('qemu', raw));
+const own = named({ scsi0: 'tank:vm-100-disk-0', scsi1: 'tank:vm-900-disk-0', unused0: 'tank:vm-100-disk-1' });
+const pool = { plugin: 'zfspool', place: 'tank', shared: false };
 /** Guest 100 runs on n1, and the storage `alias` is defined on the same pool as `tank`. */
 const usual: VolumeFacts = {
   guests: [guest(100)],
   seesAll: true,
-  disks: new Map([[100, disks]]),
+  references: new Map([[100, own]]),
+  volumes: [],
   replication: [],
   definitions: [definition('tank', pool), definition('alias', pool), definition('other', { ...pool, place: 'other' })],
 };
@@ -35,4 +38,26 @@ test.each<[string, string, string, Partial<VolumeFacts>?]>([
 ])('%s on %s is %s', (volid, node, kind, changed) => {
   const vmid = Number(/vm-(\d+)/.exec(volid)?.[1]);
   expect(createVolumeJudge({ ...usual, ...changed })({ volid, vmid, node }).kind).toBe(kind);
+});
+
+test.each([
+  ['vm-555-disk-0', { scsi0: '/dev/zvol/tank/vm-555-disk-0' }, 'path'],
+  ['vm-555-disk-0', { scsi0: '/dev/mapper/pve-vm--555--disk--0' }, 'path'],
+  ['vm-555-disk-0', { args: '-drive file=/dev/zvol/tank/vm-555-disk-0,if=none' }, 'path'],
+  ['subvol-555-disk-0', { lxc: [['lxc.mount.entry', '/tank/subvol-555-disk-0/media mnt none bind']] }, 'path'],
+  ['vm-555-disk-1', { scsi0: '/dev/zvol/tank/vm-555-disk-10' }, 'no-guest'],
+  ['base-555-disk-0', { scsi0: 'tank:base-555-disk-0/vm-100-disk-0' }, 'base'],
+  ['base-555-disk-1', { scsi0: 'tank:base-555-disk-0/vm-100-disk-0' }, 'no-guest'],
+])('%s, with a guest that has %j, is %s', (name, raw, kind) => {
+  const useOf = createVolumeJudge({ ...usual, references: new Map([[100, named(raw)]]) });
+  expect(useOf({ volid: `tank:${name}`, vmid: 555, node: 'n1' }).kind).toBe(kind);
+});
+
+test('a disk is attached, although a guest with a lower VMID has it as an unused one', () => {
+  const references = new Map([...usual.references, [101, named({ scsi0: 'tank:vm-100-disk-1' })]]);
+  const useOf = createVolumeJudge({ ...usual, guests: [guest(100), guest(101)], references });
+  expect(useOf({ volid: 'tank:vm-100-disk-1', vmid: 100, node: 'n1' })).toMatchObject({
+    kind: 'attached',
+    users: [{ vmid: 101 }],
+  });
 });

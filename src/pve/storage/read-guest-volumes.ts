@@ -5,7 +5,7 @@ import { type Guest, type GuestType, type Inventory, queryableStorages, type Sto
 import { parseVolumes, type Volume } from './read-storage-content.ts';
 
 /** A guest disk on a storage. `node` is set only for local storages. */
-export interface StoredVolume extends Pick<Volume, 'volid' | 'vmid' | 'size'> {
+export interface StoredVolume extends Pick<Volume, 'volid' | 'vmid' | 'size'>, Partial<Pick<Volume, 'used' | 'parent'>> {
   readonly storage: string;
   readonly node: string | undefined;
 }
@@ -85,7 +85,14 @@ async function readListing(call: Call, { row, type }: Listing): Promise<readonly
   const { node, storage } = row;
   const { data } = await call.get('/nodes/{node}/storage/{storage}/content', { node, storage }, { content: CONTENT_TYPES[type] });
   const place = { storage, node: row.shared ? undefined : node };
-  return parseVolumes(data).map(({ volid, vmid, size }) => ({ volid, vmid: vmid ?? ownerOf(volid), size, ...place }));
+  return parseVolumes(data).map(({ volid, vmid, size, used, parent }) => ({
+    volid,
+    vmid: vmid ?? ownerOf(volid),
+    size,
+    used,
+    parent,
+    ...place,
+  }));
 }
 
 function listingKey(storage: string, node: string, type: GuestType): string {

@@ -17,6 +17,7 @@ export interface Volume {
   readonly vmid: number | undefined;
   /** In bytes. */
   readonly size: number | undefined;
+  /** The space that a disk file takes, in bytes. Other storages report only a disk's configured size. */
   readonly used: number | undefined;
   readonly format: string | undefined;
   /** In seconds since the epoch. */
@@ -64,17 +65,24 @@ async function readVolumeList(
   return { data: parseVolumes(data), ...NO_GAPS };
 }
 
+/** Returns the space that a volume takes, as far as that is known: a disk file's real size, or else its size. */
+export function spaceOf({ used, size }: Partial<Record<'used' | 'size', number | null>>): number {
+  return used ?? size ?? 0;
+}
+
 export function parseVolumes(data: unknown): readonly Volume[] {
   return listOf(data, 'volumes').flatMap((row) => {
     const volid = textOf(row['volid']);
     if (volid === undefined) return [];
+    // Proxmox VE doesn't measure a container's directory or subvolume, and gives 0 for it.
+    const measured = (bytes: number | undefined) => (bytes === 0 && row['format'] === 'subvol' ? undefined : bytes);
     return [
       {
         volid: cleanText(repairMojibake(volid)),
         content: textOf(row['content']) ?? 'unknown',
         vmid: vmidOf(row['vmid']),
-        size: numberOf(row['size']) ?? numberOf(row['approximate-size']),
-        used: numberOf(row['used']),
+        size: measured(numberOf(row['size']) ?? numberOf(row['approximate-size'])),
+        used: measured(numberOf(row['used'])),
         format: textOf(row['format']),
         time: timeOf(row['ctime']),
         parent: textOf(row['parent']),

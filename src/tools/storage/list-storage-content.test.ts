@@ -98,7 +98,7 @@ describe('list_storage_content', () => {
     expect([headlineOf(text), ...linesOf(text, 'Note')]).toMatchInlineSnapshot(`
       [
         "11 guests have 17 VM disks of 848 GiB in all on local-lvm, according to their configurations. Guests with snapshots: 101, 117. pve3 is offline. This token can't see guest disks on local-lvm.",
-        "Sizes are as configured, not the space in use. They don't include snapshots, replicas, unused or orphaned disks.",
+        "Sizes don't include snapshots, replicas, unused or orphaned disks.",
       ]
     `);
   });

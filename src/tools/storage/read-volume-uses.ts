@@ -1,22 +1,51 @@
-import { attemptReading } from '../../api/attempt.ts';
+/** Reads what it takes to tell who uses a disk, an ISO image or a snippet. */
+
+import { attemptReading, optional } from '../../api/attempt.ts';
+import { eachNode } from '../../api/fan-out.ts';
 import { capGaps } from '../../api/make-gaps.ts';
-import { coverageOf, type Reading, withGaps } from '../../api/reading.ts';
+import { coverageOf, gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { checkArgument } from '../../findings/check.ts';
 import { CHECK } from '../../findings/check-ids.ts';
-import { createVolumeJudge, type PlacedDisk, type VolumeUse } from '../../models/placement/volume-use.ts';
+import { namesInPaths, type Reference, referencesIn } from '../../models/placement/volume-references.ts';
+import {
+  createPlacer,
+  createVolumeJudge,
+  isFile,
+  isOrphan,
+  mayNeed,
+  type PlacedDisk,
+  type VolumeFacts,
+  type VolumeUse,
+} from '../../models/placement/volume-use.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { readableGuests, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
+import { readVisibleJobs } from '../../pve/backups/read-jobs.ts';
+import { readableGuests } from '../../pve/guests/config-scan.ts';
+import { type GuestConfig, readGuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { readPending } from '../../pve/guests/read-pending.ts';
+import { readSnapshots } from '../../pve/guests/read-snapshots.ts';
 import { readReplication } from '../../pve/ha/read-replication.ts';
-import type { Inventory } from '../../pve/inventory/inventory.ts';
+import { readEachGuest } from '../../pve/inventory/guest-by-guest.ts';
+import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
 import { guestCoverage } from '../../pve/inventory/inventory-gaps.ts';
+import { readBackupDefaults } from '../../pve/nodes/read-node-status.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 
-/** Maximum number of configurations to read in one step. */
-const MAX_CONFIGS = 150;
+/** Maximum number of configurations that a plain list of volumes reads in one step. */
+export const MAX_CONFIGS = 150;
+
+/** What was read of one guest. */
+export interface GuestReferences {
+  readonly config: GuestConfig;
+  readonly references: readonly Reference[];
+  /** Undefined if its snapshots weren't read. */
+  readonly hasSnapshots?: boolean;
+}
+
+export type ReadGuests = ReadonlyMap<number, GuestReferences>;
 
 /**
- * Finds out who uses each guest disk. Reads the configurations of the guests that the disks are named after and, only if a disk is
- * still unexplained, those of the other guests that could reach it.
+ * Finds out who uses each volume of a plain list, with as few requests as it can. Reads the guests that the disks are named
+ * after and, only if a volume is still unexplained, the others that could use it.
  */
 export async function readVolumeUses<V extends PlacedDisk>(
   call: Call,
@@ -24,53 +53,142 @@ export async function readVolumeUses<V extends PlacedDisk>(
   inventory: Inventory,
 ): Promise<Reading<ReadonlyMap<V, VolumeUse>>> {
   if (volumes.length === 0) return withGaps(new Map());
-  const guests = readableGuests(inventory);
-  const ownerVmids = new Set(volumes.map(({ vmid }) => vmid));
-  const owners = guests.filter(({ vmid }) => ownerVmids.has(vmid));
-  if (owners.length > MAX_CONFIGS) return withGaps(new Map(), tooManyGuestsGaps(true));
+  const owners = ownersOf(volumes, inventory);
+  if (owners.length > MAX_CONFIGS) return withGaps(new Map(), tooManyGuestsGaps(volumes));
+  const readConfig = async (guest: Guest): Promise<GuestReferences> => {
+    const config = await readGuestConfig(call, guest);
+    return { config, references: referencesIn(config) };
+  };
+  const [ownerScan, judging] = await Promise.all([
+    scanReferences(call, owners, readConfig),
+    prepareJudge(call, volumes, inventory),
+  ]);
+  const { judgeBy, possibleUsers } = judging.data;
+  const firstUseOf = judgeBy(ownerScan.data);
+  const unexplained = volumes.filter((volume) => isFile(volume) || ['unknown', 'elsewhere'].includes(firstUseOf(volume).kind));
+  const others = possibleUsers(unexplained).filter((guest) => !owners.includes(guest));
+  const areTooMany = others.length > MAX_CONFIGS;
+  const otherScan = await scanReferences(call, areTooMany ? [] : others, readConfig);
+  const read = await confirmOrphans(call, volumes, inventory, judgeBy, new Map([...ownerScan.data, ...otherScan.data]));
+  const useOf = judgeBy(read.data);
+  const uses = new Map(volumes.map((volume) => [volume, useOf(volume)]));
+  return withGaps(uses, ownerScan, otherScan, read, judging, tooManyGuestsGaps(areTooMany ? unexplained : []));
+}
+
+function tooManyGuestsGaps(volumes: readonly PlacedDisk[]) {
+  if (volumes.some(isFile))
+    return capGaps(true, 'who uses these volumes', 'too many guests to read here: unused=true reads them all');
+  const why = `too many guests to look for orphaned disks here: check_health ${checkArgument(CHECK.orphanedDisks)} does`;
+  return capGaps(volumes.length > 0, 'orphaned disks', why);
+}
+
+function ownersOf(volumes: readonly PlacedDisk[], inventory: Inventory): readonly Guest[] {
+  const vmids = new Set(volumes.map(({ vmid }) => vmid));
+  return readableGuests(inventory).filter(({ vmid }) => vmids.has(vmid));
+}
+
+type JudgeBy = (read: ReadGuests) => (volume: PlacedDisk) => VolumeUse;
+
+/** Reads all that the judge needs besides the guests. Returns it, and a function that gives the guests worth reading for it. */
+export async function prepareJudge(call: Call, volumes: readonly PlacedDisk[], inventory: Inventory) {
   const nodeByVmid = new Map(inventory.guests.map(({ vmid, node }) => [vmid, node]));
   // A local disk on another node than its guest's may be a replica, which only the replication jobs can confirm.
-  const mayHaveReplicas = volumes.some(({ vmid, node }) => {
-    const guestNode = nodeByVmid.get(vmid ?? 0);
-    return node !== undefined && guestNode !== undefined && guestNode !== node;
-  });
-  // First round: the guests that the disks are named after.
-  const [ownerScan, guestGaps, definitions, replication] = await Promise.all([
-    scanGuestConfigs(call, owners),
+  const mayHaveReplicas = volumes.some(({ vmid = 0, node }) => node !== undefined && (nodeByVmid.get(vmid) ?? node) !== node);
+  const snippets = volumes.filter(({ content }) => content === 'snippets');
+  const [guestGaps, { data: definitions }, replication, hooks] = await Promise.all([
     guestCoverage(call),
     readStorageDefinitions(call),
     mayHaveReplicas ? attemptReading(() => readReplication(call, inventory, undefined)) : withGaps({ jobs: [] }),
+    snippets.length === 0 ? NOT_ASKED : readBackupHooks(call, snippets, inventory),
   ]);
-  const findUses = (configs: typeof ownerScan.configs): ReadonlyMap<V, VolumeUse> => {
-    const useOf = createVolumeJudge({
-      guests: inventory.guests,
+  const judgeBy: JudgeBy = (read) =>
+    createVolumeJudge({
+      // A configuration is newer than the inventory, which may lack a lock that was just taken.
+      guests: inventory.guests.map((guest) => ({
+        ...guest,
+        lock: guest.lock ?? read.get(guest.vmid)?.config.values.get('lock'),
+      })),
       seesAll: coverageOf(guestGaps) === 'complete',
-      disks: new Map(configs.map(({ guest, config }) => [guest.vmid, config.disks])),
+      references: new Map([...read].map(([vmid, { references }]) => [vmid, references])),
       replication: coverageOf(replication) === 'complete' ? replication.data?.jobs.map(({ job }) => job) : undefined,
-      definitions: definitions.data,
+      definitions,
+      volumes,
+      backupHooks: hooks.data,
     });
-    return new Map(volumes.map((volume) => [volume, useOf(volume)]));
+  const possibleUsers = (among: readonly PlacedDisk[]): readonly Guest[] => {
+    const samples = new Map(among.map(createPlacer(definitions)).map((volume) => [`${volume.node} ${isFile(volume)}`, volume]));
+    return readableGuests(inventory).filter((guest) => [...samples.values()].some((volume) => mayNeed(guest, volume)));
   };
-  // Second round: any other guest that could reach a disk for which the first found no use.
-  const unexplained = [...findUses(ownerScan.configs)].filter(([, { kind }]) => kind === 'unknown' || kind === 'elsewhere');
-  const diskNodes = new Set(unexplained.map(([{ node }]) => node));
-  // A disk without a node is on shared storage, where any guest could use it.
-  const isAnyOnSharedStorage = diskNodes.has(undefined);
-  const otherGuests = guests.filter(({ vmid, node }) => !ownerVmids.has(vmid) && (isAnyOnSharedStorage || diskNodes.has(node)));
-  const areTooMany = otherGuests.length > MAX_CONFIGS;
-  const otherScan = await scanGuestConfigs(call, areTooMany ? [] : otherGuests);
-  const hasStoppedEarly = [ownerScan, otherScan].some(({ stoppedAfter }) => stoppedAfter !== undefined);
-  const isCut = areTooMany || hasStoppedEarly;
-  return withGaps(
-    findUses([...ownerScan.configs, ...otherScan.configs]),
-    ownerScan.gaps,
-    otherScan.gaps,
-    replication,
-    tooManyGuestsGaps(isCut),
-  );
+  return withGaps({ judgeBy, possibleUsers }, replication, hooks);
 }
 
-function tooManyGuestsGaps(isCut: boolean) {
-  const why = `too many guests to look for orphaned disks here: check_health ${checkArgument(CHECK.orphanedDisks)} does`;
-  return capGaps(isCut, 'orphaned disks', why);
+/**
+ * Reads the hook scripts of the backup jobs, and those in the nodes' /etc/vzdump.conf.
+ *
+ * Source: GET /cluster/backup, /nodes/{node}/vzdump/defaults (`script` needs Sys.Audit).
+ */
+async function readBackupHooks(
+  call: Call,
+  snippets: readonly PlacedDisk[],
+  inventory: Inventory,
+): Promise<Reading<VolumeFacts['backupHooks']>> {
+  const hasSnippets = (name: string): boolean => snippets.some(({ node = name }) => node === name);
+  const { data, ...gaps } = await gather({
+    jobs: readVisibleJobs(call, inventory),
+    defaults: eachNode(call, onlineNodes(inventory).filter(hasSnippets), (_, node) =>
+      optional(() => readBackupDefaults(call, node)),
+    ),
+  });
+  const defaults = data.defaults.results.map((result) => result.data);
+  const scripts = [
+    ...(data.jobs ?? []).flatMap(({ options = [] }) => options.filter((option) => option.startsWith('script='))),
+    ...defaults.flatMap((reading) => reading.data?.get('script') ?? []),
+  ];
+  const nodeCount = inventory.nodes.filter(({ node }) => hasSnippets(node)).length;
+  const areAll = data.jobs !== undefined && defaults.filter(({ problems }) => problems.length === 0).length === nodeCount;
+  return withGaps({ names: scripts.flatMap(namesInPaths), areAll }, gaps, ...defaults);
+}
+
+/** Reads a guest's configuration with its pending changes and, if `mayHaveSnapshots` says so, those of its snapshots. */
+export async function readAllReferences(
+  call: Call,
+  guest: Guest,
+  mayHaveSnapshots: (config: GuestConfig) => boolean = () => true,
+): Promise<GuestReferences> {
+  const [config, { changes }] = await Promise.all([readGuestConfig(call, guest), readPending(call, guest)]);
+  const references = referencesIn(config, changes);
+  if (!mayHaveSnapshots(config)) return { config, references };
+  const { snapshots } = await readSnapshots(call, guest);
+  const saved = await Promise.all(snapshots.map(({ name }) => readGuestConfig(call, guest, { snapshot: name })));
+  const inSnapshots = saved.flatMap((one) => referencesIn(one)).map(({ volume }): Reference => ({ kind: 'snapshot', volume }));
+  return { config, references: [...references, ...inSnapshots], hasSnapshots: snapshots.length > 0 };
+}
+
+export async function scanReferences(call: Call, guests: readonly Guest[], read: (guest: Guest) => Promise<GuestReferences>) {
+  const { results, gaps, lateCount } = await readEachGuest(call, guests, read);
+  const data: ReadGuests = new Map(results.map(({ guest, data }) => [guest.vmid, data]));
+  return { ...withGaps(data, gaps), lateCount };
+}
+
+/**
+ * Reads the owners of seeming orphans in full, because a pending change or a snapshot may still need such a disk. An owner for
+ * which that fails counts as unread.
+ */
+export async function confirmOrphans(
+  call: Call,
+  volumes: readonly PlacedDisk[],
+  inventory: Inventory,
+  judgeBy: JudgeBy,
+  read: ReadGuests,
+  isSuspect: (use: VolumeUse) => boolean = isOrphan,
+) {
+  const useOf = judgeBy(read);
+  const owners = ownersOf(
+    volumes.filter((volume) => isSuspect(useOf(volume))),
+    inventory,
+  );
+  const scan = await scanReferences(call, owners, (guest) => readAllReferences(call, guest));
+  const ownerVmids = new Set(owners.map(({ vmid }) => vmid));
+  const data: ReadGuests = new Map([...[...read].filter(([vmid]) => !ownerVmids.has(vmid)), ...scan.data]);
+  return { ...scan, data };
 }
