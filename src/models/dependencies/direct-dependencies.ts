@@ -8,6 +8,8 @@ export interface DirectDependencies {
   readonly node: string;
   /** `all` includes the node's pools that hold no storage. */
   readonly storages: readonly string[] | 'all';
+  /** Those of a guest's `storages` that hold none of its disks, but only a CD image or a snippet. */
+  readonly mediaStorages?: readonly string[];
   readonly bridges?: readonly string[];
   /** True if it sends tagged traffic over one of its bridges. */
   readonly hasVlan?: boolean;
@@ -22,9 +24,12 @@ export interface DirectDependencies {
 export function directDependenciesOf({ node }: Pick<Guest, 'node'>, config: GuestConfig | undefined) {
   if (config === undefined) return { node, storages: [], bridges: [] } satisfies DirectDependencies;
   const volumes = [...config.disks.filter(({ kind }) => kind !== 'unused'), ...snippetsToStart(config)];
+  const storages = [...new Set(volumes.flatMap(({ storage }) => storage ?? []))];
+  const disks = config.disks.filter(({ kind }) => kind !== 'unused' && kind !== 'cdrom');
   return {
     node,
-    storages: [...new Set(volumes.flatMap(({ storage }) => storage ?? []))],
+    storages,
+    mediaStorages: storages.filter((name) => !disks.some(({ storage }) => storage === name)),
     bridges: [...new Set(config.nics.flatMap(({ bridge }) => bridge ?? []))],
     hasVlan: config.nics.some(({ vlan, trunks }) => vlan !== undefined || trunks !== undefined),
   } satisfies DirectDependencies;

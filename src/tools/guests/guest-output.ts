@@ -20,7 +20,7 @@ import {
 } from '../../answer/spec.ts';
 import { backupColumns } from '../backups/guest-backups-answer.ts';
 import { safetyColumns } from '../backups/safety-answer.ts';
-import { dependencyColumns, findingsTable } from '../common/show-findings.ts';
+import { dependencyColumns, guestFindingsTable } from '../common/show-findings.ts';
 import { nicColumns } from './config-rows.ts';
 import { migrationOutput } from './migration-answer.ts';
 
@@ -36,7 +36,7 @@ const taskColumns = {
 };
 
 export const guestOutput = {
-  findings: findingsTable,
+  findings: guestFindingsTable,
   journal: table(
     { time: time('of the first'), line: long(text()) },
     "the last day's lines that report a problem with it, and then its node's from the same time",

@@ -23,7 +23,6 @@ import { type GuestRange, OPEN_END } from './health-pages.ts';
 
 export interface Args extends CheckSelection {
   readonly severity?: Severity;
-  readonly deep?: boolean;
   readonly ignored?: boolean;
 }
 

@@ -56,6 +56,7 @@ export const viewTables = {
     next: extra(text()),
     remark: extra(text()),
     accept: extra(text()),
+    through: extra(text('with vmid=, how it reaches the guest')),
   }),
   accepted: table({
     check: extra(text()),
@@ -124,7 +125,8 @@ function combineEvidence(findings: readonly Finding[]): ReadonlyMap<Finding, str
   return new Map(objectsWithSeveralFaults.map((faults) => [faults[0], evidenceByObject(faults)[0]?.evidence]));
 }
 
-function toDetailRow({ check, finding, severity }: CheckFinding, context: RowContext) {
+function toDetailRow(result: CheckFinding, context: RowContext) {
+  const { check, finding, severity } = result;
   const { on, fault } = finding;
   // `stepFor` drops a call to a tool that the caller lacks (`context.missing`). `textFor` does so only for a small model.
   const { why = '', command, change, next = '', remark = '' } = adviceFor(check, finding);
@@ -148,5 +150,6 @@ function toDetailRow({ check, finding, severity }: CheckFinding, context: RowCon
     next: stepFor(context.missing, next) || undefined,
     remark: textFor(context.missing, remark) || undefined,
     accept: acceptLine(check.id, [{ name: on.name, fault }], context.cluster),
+    through: context.linkOf?.(result),
   };
 }

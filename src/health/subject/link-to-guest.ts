@@ -1,0 +1,33 @@
+/**
+ * Says how a finding that isn't about a guest itself reaches that guest. For VM 100 on pve1:
+ *
+ *     finding                             link
+ *     pve1 is short of memory             its node
+ *     the pool under scsi0 is degraded    its disks' storage
+ *     the storage of its ISO is gone      the storage of its CD image or snippet
+ *     a member of bond0 is down           its network
+ *     VM 100 has a stale lock             none, because the finding is its own
+ */
+
+import type { Area, CheckFinding } from '../../findings/check.ts';
+import type { Subject } from './define-subject.ts';
+import { isOfHaService, isOwn } from './subject.ts';
+
+const DISKS = "its disks' storage";
+const LINK_BY_AREA: Readonly<Partial<Record<Area, string>>> = {
+  storage: DISKS,
+  disks: DISKS,
+  ceph: DISKS,
+  network: 'its network',
+};
+
+/** @param result a finding that `concerns` the subject */
+export function linkToGuest(result: CheckFinding, subject: Subject): string | undefined {
+  const { guest, directDependencies } = subject;
+  const { on, task } = result.finding;
+  if (guest === undefined || task !== undefined || isOwn(result, subject)) return undefined;
+  if (isOfHaService(result)) return 'HA, which manages it';
+  const holdsOnlyMedia = on.storage !== undefined && directDependencies.mediaStorages?.includes(on.storage) === true;
+  if (holdsOnlyMedia) return 'the storage of its CD image or snippet';
+  return LINK_BY_AREA[result.check.area] ?? 'its node';
+}
