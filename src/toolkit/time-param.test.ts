@@ -79,17 +79,17 @@ describe('since', () => {
     ['24.11.', '2026-11-23T23:00Z'],
     ['December 24', '2025-12-23T23:00Z'],
     ['July 1st 12:00', '2026-07-01T10:00Z'],
+    ['2026-11-29', '2026-11-28T23:00Z'],
+    ['2026-11-29 03:00', '2026-11-29T02:00Z'],
+    ['2026-11-29T24:00', '2026-11-29T23:00Z'],
+    ['29 Jul 2026', '2026-07-28T22:00Z'],
+    ['3.11.2026', '2026-11-02T23:00Z'],
+    ['11.29.2026', '2026-11-28T23:00Z'],
   ])("%s is in the nodes' zone: %s", (since, meant) => {
     expect(parse({ since }).from).toBe(at(meant));
   });
 
   test.each([
-    ['2026-11-29', '2026-11-29T00:00Z'],
-    ['2026-11-29 03:00', '2026-11-29T03:00Z'],
-    ['2026-11-29T24:00', '2026-11-30T00:00Z'],
-    ['29 Oct 2026', '2026-10-29T00:00Z'],
-    ['3.11.2026', '2026-11-03T00:00Z'],
-    ['11.29.2026', '2026-11-29T00:00Z'],
     ['29.11.2026 03:15 UTC', '2026-11-29T03:15Z'],
     ['2026-11-29T03:15:20.5+0100', '2026-11-29T02:15:20Z'],
     ['2026-11-29 03:15 -06:00', '2026-11-29T09:15Z'],
@@ -99,7 +99,7 @@ describe('since', () => {
     ['Sun 2026-11-29 03:00:01 AEDT', '2026-11-28T16:00:01Z'],
     ['03:00 UTC+2', '2026-11-30T01:00Z'],
     ['today 03:00Z', '2026-11-30T03:00Z'],
-  ])('%s is UTC, or the zone that it names: %s', (since, meant) => {
+  ])('%s is in the zone that it names: %s', (since, meant) => {
     expect(parse({ since }).from).toBe(at(meant));
   });
 
@@ -151,9 +151,9 @@ describe('since', () => {
 
 describe('until', () => {
   test.each([
-    ['2026-11-22', '2026-11-23', '2026-11-23T00:00Z'],
+    ['2026-11-22', '2026-11-23', '2026-11-22T23:00Z'],
     ['yesterday', 'today', '2026-11-29T23:00Z'],
-    ['2026-11-23', '2026-11-23', '2026-11-24T00:00Z'],
+    ['2026-11-23', '2026-11-23', '2026-11-23T23:00Z'],
     ['yesterday', 'yesterday', '2026-11-29T23:00Z'],
     ['Oct 25', 'Oct 25', '2026-10-25T23:00Z'],
     ['last night', 'last night', '2026-11-30T07:00Z'],
@@ -163,7 +163,7 @@ describe('until', () => {
     ['12:30', '13:30', '2026-11-30T12:30Z'],
     ['yesterday 12:00', '12:00', '2026-11-30T11:00Z'],
     ['yesterday', 'midnight', '2026-11-29T23:00Z'],
-    ['2026-11-23 03:00', '04:00', '2026-11-23T04:00Z'],
+    ['2026-11-23 03:00', '04:00', '2026-11-23T03:00Z'],
     ['2026-11-23T03:00-06:00', '04:00', '2026-11-23T10:00Z'],
     ['2026-07-01 03:00 Europe/Berlin', '04:00 Europe/Berlin', '2026-07-01T02:00Z'],
     ['friday 03:00', '04:00Z', '2026-11-27T04:00Z'],
@@ -194,13 +194,17 @@ describe('until', () => {
 
 describe('the note on local time', () => {
   test("has the period on the nodes' clocks", () => {
-    expect(parse({ since: '2026-11-29 03:00', until: '2026-11-29 03:30' }).notes).toEqual([
-      expect.stringMatching(/UTC.*Europe\/Berlin.*2026-11-29 04:00.*2026-11-29 04:30/),
+    expect(parse({ since: '2026-11-29 03:00Z', until: '2026-11-29 03:30Z' }).notes).toEqual([
+      expect.stringMatching(/Europe\/Berlin.*2026-11-29 04:00.*2026-11-29 04:30/),
     ]);
   });
 
   test('is left out where the nodes are on UTC, as London is in winter', () => {
-    expect(parse({ since: '6h' }, { zone: zoneNamed('Europe/London') }).notes).toEqual([]);
+    expect(parse({ since: '03:00' }, { zone: zoneNamed('Europe/London') }).notes).toEqual([]);
+  });
+
+  test('is left out for ages, which are the same in every zone', () => {
+    expect(parse({ since: '6h', until: '1h' }).notes).toEqual([]);
   });
 
   test("is there if the period began in London's summer", () => {

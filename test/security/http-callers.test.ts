@@ -136,7 +136,7 @@ describe('with several clusters, callers', () => {
     expect((await callTool(some.url, 'list_nodes', {}, alice.headers)).text).toMatch(/^2 clusters: lab: /);
     const own = await callTool(some.url, 'list_nodes', {}, bob.headers);
     expect(own).toMatchObject({ isError: false });
-    expect(own.text).not.toContain('lab');
+    expect(own.text).not.toMatch(/\blab\b/);
     const refused = await callTool(some.url, 'list_nodes', { cluster: 'lab' }, bob.headers);
     expect(refused.text).toMatch(/There is no cluster "lab" here. There is: prod/);
     expect((await callTool(some.url, 'get_guest', { vmid: 100, cluster: 'lab' }, bob.headers)).isError).toBe(true);

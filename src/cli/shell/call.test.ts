@@ -23,3 +23,12 @@ it("an empty list writes its CSV header, and exits with 3 while a cluster can't 
   const { code, stdout } = await runCliInProcess(words, { HOME: folder, SECRET: env.PROXMOX_TOKEN_SECRET });
   expect([code, stdout]).toEqual([3, expect.stringMatching(/^\ufeffcluster,vmid,.*\r\n$/)]);
 });
+
+it.each([
+  [['--json'], 3],
+  [['--json', '--limit', '1'], 1],
+  [['--json', '{"limit":2}', '--json'], 2],
+])('%j prints JSON with %i rows', async (flags, count) => {
+  const { stdout } = await runCliInProcess(['call', 'list_nodes', '--demo', ...flags]);
+  expect(JSON.parse(stdout).nodes).toHaveLength(count);
+});

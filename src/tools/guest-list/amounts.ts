@@ -7,6 +7,7 @@ import { UTC } from '../../util/time/zone.ts';
 import { bytesOf, bytesOfSetting, isSizeWithUnit, mainValueOf } from '../common/match-settings.ts';
 import type { ComparedColumn, Scale } from './compared-columns.ts';
 
+/** When and where a time such as `yesterday` is meant. Without a zone, it is UTC. */
 export type Present = Pick<Clocks, 'now'> & Partial<Pick<Clocks, 'zone'>>;
 
 /** The right side of a condition. */
@@ -26,9 +27,7 @@ export const AMOUNT_FORMS: Readonly<Record<Exclude<Scale, 'text'>, string>> = {
   setting: 'a number, or a size such as 2G',
 };
 
-/**
- * Returns undefined if the text doesn't suit the column.
- */
+/** Returns undefined if the text doesn't suit the column. */
 export function parseAmount(text: string, { name, scale }: ComparedColumn, clocks: Present): Amount | undefined {
   const of = (amount: number | undefined, measure: Amount['measure'] = (item) => numberIn(String(item))) =>
     amount === undefined ? undefined : { amount, measure };

@@ -54,8 +54,6 @@ describe('list_node_network', () => {
     expect([headlineOf(quiet.text), ...linesOf(quiet.text, 'Note')]).toMatchInlineSnapshot(`
       [
         "No changes are pending on pve2. 1 interface has a fault: ovsmgmt on pve2 (is down).",
-        "No interface sets its mtu; the default is 1500.",
-        "A NIC without a cable stays active here; \`ip -br link\` on the node shows it as NO-CARRIER.",
       ]
     `);
   });

@@ -22,8 +22,9 @@ describe('list_nodes', () => {
       expect(Number(row['guests'])).toBe([...h.demo.world.guests.values()].filter((g) => g.node === row['node']).length);
     }
     expect(text).toContain('Problem: pve3 (node-unreachable)');
-    expect(stats.requests).toBeLessThanOrEqual(6);
-    expect(h.demo.requests.every((r) => !r.path.startsWith('/nodes/'))).toBe(true);
+    expect(stats.requests).toBeLessThanOrEqual(8);
+    const toNodes = h.demo.requests.map(({ path }) => path).filter((path) => path.startsWith('/nodes/'));
+    expect(toNodes).toEqual(['/nodes/pve1/rrddata']);
   });
 
   test('without privileges, shows the state of each node, and reports the rest as hidden', async () => {

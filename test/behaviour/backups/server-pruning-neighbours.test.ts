@@ -6,7 +6,7 @@ import { createRuntime } from '../../../src/server/runtime.ts';
 import { runTool } from '../../../src/toolkit/run-tool.ts';
 import { settingsFor } from '../../support/harness.ts';
 import { HomeLab } from '../../support/home-lab.ts';
-import { linesOf } from '../../support/read-answer.ts';
+import { tableOf } from '../../support/read-answer.ts';
 import { toolNamed } from '../../support/tool-named.ts';
 
 const CERTIFICATE = Array(32).fill('AB').join(':');
@@ -52,16 +52,16 @@ async function ask(tool: string, servers, { args = {}, job = {} } = {}) {
   const { text } = await clock.run(runTool(toolNamed(tool), args, sessions, { form: 'text', maxChars: 10_000 }));
   const ms = clock.elapsed();
   await clock.run(runtime.close());
-  const notes = linesOf(text, 'Note').filter((note) => note.includes('prune'));
-  return { text, notes, ms, asked: [...asked] };
+  const kept = tool === 'list_backup_jobs' ? tableOf(text).flatMap((row) => row.server_prunes_to || []) : [];
+  return { text, kept, ms, asked: [...asked] };
 }
 
-const KEEPS_A_WEEK = [expect.stringContaining('7 daily')];
-const MAY_PRUNE = [expect.stringContaining('may prune')];
+const KEEPS_A_WEEK = ['7 daily'];
+const MAY_PRUNE = ['unknown'];
 
 test("a server that isn't at the storage's address isn't asked", async () => {
   const answer = await ask('list_backup_jobs', [{ host: AT_ADDRESS }, { host: 'offsite', hangs: true }]);
-  expect(answer).toMatchObject({ notes: KEEPS_A_WEEK, asked: [AT_ADDRESS] });
+  expect(answer).toMatchObject({ kept: KEEPS_A_WEEK, asked: [AT_ADDRESS] });
 });
 
 test("a server that hangs doesn't hide the jobs of the one with the storage's certificate", async () => {
@@ -69,7 +69,7 @@ test("a server that hangs doesn't hide the jobs of the one with the storage's ce
     { host: 'pbs', pinned: true },
     { host: 'offsite', hangs: true },
   ];
-  expect((await ask('list_backup_jobs', servers)).notes).toEqual(KEEPS_A_WEEK);
+  expect((await ask('list_backup_jobs', servers)).kept).toEqual(KEEPS_A_WEEK);
 });
 
 test.each([false, true])('two servers with its certificate leave it open (one hangs: %s)', async (hangs) => {
@@ -77,33 +77,33 @@ test.each([false, true])('two servers with its certificate leave it open (one ha
     { host: 'pbs', pinned: true },
     { host: 'offsite', pinned: true, hangs },
   ];
-  expect((await ask('list_backup_jobs', servers)).notes).toEqual(MAY_PRUNE);
+  expect((await ask('list_backup_jobs', servers)).kept).toEqual(MAY_PRUNE);
 });
 
 test('a server that hangs delays the list by seconds, and leaves B06 time to say so', async () => {
   const servers = [{ host: AT_ADDRESS, hangs: true }];
   const list = await ask('list_backup_jobs', servers);
-  expect(list.notes).toEqual(MAY_PRUNE);
+  expect(list.kept).toEqual(MAY_PRUNE);
   expect(list.ms).toBeLessThan(3_000);
   expect((await ask('check_health', servers, { args: { check: ['B06'] } })).text).toContain('unless the backup server prunes');
 });
 
-test('every prune job is named, in one note', async () => {
+test('every prune job is named', async () => {
   const jobs = [PRUNE_JOB, { id: 'few', store: 'main', schedule: 'daily', 'keep-last': 3 }];
-  const { notes } = await ask('list_backup_jobs', [{ host: AT_ADDRESS, jobs }]);
-  expect(notes).toEqual([expect.stringMatching(/^(?=.*7 daily)(?=.*last)/)]);
+  const { kept } = await ask('list_backup_jobs', [{ host: AT_ADDRESS, jobs }]);
+  expect(kept).toEqual([expect.stringMatching(/^(?=.*7 daily)(?=.*last)/)]);
 });
 
 test('a token that may miss jobs still reports the one that it sees', async () => {
-  expect((await ask('list_backup_jobs', [{ host: AT_ADDRESS, audited: '/datastore/main' }])).notes).toEqual(KEEPS_A_WEEK);
+  expect((await ask('list_backup_jobs', [{ host: AT_ADDRESS, audited: '/datastore/main' }])).kept).toEqual(KEEPS_A_WEEK);
 });
 
-test('a job with a retention of its own needs no note on an unread server, and no request from B06', async () => {
+test('a job with a retention of its own says nothing of an unread server, and no request from B06', async () => {
   const job = { 'prune-backups': { 'keep-daily': 30 } };
-  expect((await ask('list_backup_jobs', [], { job })).notes).toEqual([]);
+  expect((await ask('list_backup_jobs', [], { job })).kept).toEqual([]);
   expect((await ask('check_health', [{ host: AT_ADDRESS }], { job, args: { check: ['B06'] } })).asked).toEqual([]);
 });
 
 test('no server is asked for a disabled job', async () => {
-  expect(await ask('list_backup_jobs', [{ host: AT_ADDRESS }], { job: { enabled: 0 } })).toMatchObject({ notes: [], asked: [] });
+  expect(await ask('list_backup_jobs', [{ host: AT_ADDRESS }], { job: { enabled: 0 } })).toMatchObject({ kept: [], asked: [] });
 });

@@ -2,7 +2,6 @@
 
 import { expect, onTestFinished, test } from 'vitest';
 import { openHarness } from '../../support/harness.ts';
-import { linesOf } from '../../support/read-answer.ts';
 
 async function ask(change, options = { backupServer: {} }) {
   const h = await openHarness(options);
@@ -16,18 +15,18 @@ async function ask(change, options = { backupServer: {} }) {
     );
   }
   const { findings } = (await h.call('check_health', { check: ['B06'] }, { form: 'structured' })).structured;
-  const { text } = await h.call('list_backup_jobs');
+  const { jobs } = (await h.call('list_backup_jobs', {}, { form: 'structured' })).structured;
   return {
     // B06 always finds backup-dir, so each finding's evidence stands in `on`.
     evidence: findings.flatMap(({ on }) => on).find((finding) => finding.startsWith('pbs-main')),
-    notes: linesOf(text, 'Note').filter((note) => note.includes('prune')),
+    kept: [...new Set(jobs.filter(({ storage }) => storage === 'pbs-main').flatMap((job) => job.server_prunes_to ?? []))],
   };
 }
 
 test("the server's prune job is named, and ends B06", async () => {
   expect(await ask(() => {})).toEqual({
     evidence: undefined,
-    notes: [expect.stringMatching(/pbs-main\b.*7 daily, 4 weekly, 6 monthly/)],
+    kept: ['7 daily, 4 weekly, 6 monthly'],
   });
 });
 
@@ -38,7 +37,7 @@ test.each([
   ['is for another datastore', (job) => Object.assign(job.config, { store: 'other' })],
   ['stops above the namespace', (job) => Object.assign(job.config, { 'max-depth': 0 })],
 ])('every backup is kept if the prune job %s', async (_, change) => {
-  expect(await ask(change)).toEqual({ evidence: expect.stringMatching(/every backup\)$/), notes: [] });
+  expect(await ask(change)).toEqual({ evidence: expect.stringMatching(/every backup\)$/), kept: [] });
 });
 
 test.each([
@@ -54,6 +53,6 @@ test.each([
 ])('a server that %s may prune', async (_, change, options) => {
   expect(await ask(change, options)).toEqual({
     evidence: expect.stringContaining('unless'),
-    notes: [expect.stringContaining('may prune pbs-main')],
+    kept: ['unknown'],
   });
 });

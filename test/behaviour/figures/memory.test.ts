@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { HomeLab } from '../../support/home-lab.ts';
-import { linesOf, openingOf } from '../../support/read-answer.ts';
+import { linesOf, openingOf, recordOf } from '../../support/read-answer.ts';
 import { GIB } from '../../support/small-cluster.ts';
 
 function labUsing(used: number, arc: number) {
@@ -17,16 +17,15 @@ async function notesAbout(topic: string, lab: HomeLab, tool: string, args = {}) 
 }
 
 describe('the ZFS cache', () => {
-  const TOOLS = ['list_nodes', 'get_cluster_overview', 'check_capacity'];
+  const TOOLS = ['get_cluster_overview', 'check_capacity'];
 
-  test.each(['get_cluster_overview', 'check_capacity'])('%s gives its size, less what ZFS keeps', async (tool) => {
+  test.each(TOOLS)('%s gives its size, less what ZFS keeps', async (tool) => {
     expect(await notesAbout('ZFS cache', labUsing(56, 48), tool)).toEqual([expect.stringContaining('46 GiB on pve1')]);
   });
 
-  test('list_nodes names it without reading its size', async () => {
-    const { text, sent } = await labUsing(56, 48).ask('list_nodes');
-    expect(linesOf(text, 'Note')).toEqual([expect.stringMatching(/pve1\b.*may be ZFS cache/)]);
-    expect(sent.filter(({ path }) => path.endsWith('/rrddata'))).toEqual([]);
+  test('list_nodes counts it as available, less what ZFS keeps', async () => {
+    const { structured } = await labUsing(56, 48).ask('list_nodes', {}, { form: 'structured' });
+    expect(structured.nodes).toMatchObject([{ mem_available_bytes: 54 * GIB }]);
   });
 
   test('check_capacity names only the node that it was asked about', async () => {
@@ -35,8 +34,14 @@ describe('the ZFS cache', () => {
     expect(await notesAbout('ZFS cache', lab, 'check_capacity', { node: 'pve2' })).toEqual([expect.not.stringContaining('pve1')]);
   });
 
-  test("list_nodes doesn't name it if it shows no memory", async () => {
-    expect(await notesAbout('ZFS cache', labUsing(56, 48), 'list_nodes', { fields: ['node', 'kernel'] })).toEqual([]);
+  test("list_nodes reads it only for a node with ZFS, and only if it shows the node's memory", async () => {
+    const histories = async (lab, args) =>
+      (await lab.ask('list_nodes', args)).sent.filter(({ path }) => path.endsWith('/rrddata'));
+    const lab = labUsing(56, 48);
+    expect(await histories(lab, {})).toHaveLength(1);
+    expect(await histories(lab, { fields: ['node', 'kernel'] })).toEqual([]);
+    lab.storages = lab.storages.filter(({ type }) => type !== 'zfspool');
+    expect(await histories(lab, {})).toEqual([]);
   });
 
   test.each(TOOLS)('%s offers no excuse if the guests take the memory', async (tool) => {
@@ -59,28 +64,11 @@ describe('the ZFS cache', () => {
   });
 });
 
-describe('assigned memory', () => {
-  function labWithStopped(gib: number, row = {}) {
-    const lab = labUsing(8, 0);
-    lab.addGuest(101, { status: 'stopped', config: { onboot: 0 }, row: { maxmem: gib * GIB, ...row } });
-    return lab;
-  }
-
-  test('is that of the running guests', async () => {
-    expect(openingOf((await labWithStopped(46).ask('check_capacity')).text)).toMatch(/\b3% is assigned to running guests/);
-    expect(await notesAbout('mem_allocated', labWithStopped(46), 'get_cluster_overview')).toEqual([
-      expect.stringContaining('75%'),
-    ]);
-  });
-
-  test("leaves out an offline node's guests, like its memory", async () => {
-    const lab = labWithStopped(46, { node: 'pve2' });
-    Object.assign(lab, { nodes: ['pve1', 'pve2', 'pve3'], offlineNodes: ['pve2'] });
-    expect(await notesAbout('mem_allocated', lab, 'get_cluster_overview')).toEqual([]);
-  });
-
-  test('needs no note for a small stopped guest, or for a template', async () => {
-    expect(await notesAbout('mem_allocated', labWithStopped(2), 'get_cluster_overview')).toEqual([]);
-    expect(await notesAbout('mem_allocated', labWithStopped(46, { template: 1 }), 'get_cluster_overview')).toEqual([]);
-  });
+test('assigned memory is that of the running guests, and the text names it so', async () => {
+  const lab = labUsing(8, 0);
+  lab.addGuest(101, { status: 'stopped', config: { onboot: 0 }, row: { maxmem: 46 * GIB } });
+  expect(openingOf((await lab.ask('check_capacity')).text)).toMatch(/\b3% is assigned to running guests/);
+  expect(recordOf((await lab.ask('get_cluster_overview')).text, 'cluster')).toMatchObject({ mem_assigned_to_running: '3.1%' });
+  const { structured } = await lab.ask('get_cluster_overview', {}, { form: 'structured' });
+  expect(structured.cluster.mem_allocated_pct).toBeCloseTo(3.1, 1);
 });

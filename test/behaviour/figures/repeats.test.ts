@@ -1,15 +1,13 @@
 import { expect, test } from 'vitest';
 import { DAY, HOUR, HomeLab } from '../../support/home-lab.ts';
-import { linesOf, tableOf } from '../../support/read-answer.ts';
+import { tableOf } from '../../support/read-answer.ts';
 
-test.each([
-  ['3d', true],
-  ['30d', false],
-  [undefined, false],
-])('with since=%s, a note says that twelve nightly failures reach back before the period: %s', async (since, isSaid) => {
+test('a streak that began before the period is in_a_row in the text, and keeps the key times', async () => {
   const lab = new HomeLab();
   for (let night = 0; night < 12; night += 1) lab.addTask('aptupdate', '', night * DAY + 2 * HOUR, 'apt-get failed');
-  const { text } = await lab.ask('list_recent_tasks', { state: 'problem', since });
-  expect(tableOf(text)[0]?.['times']).toBe('12');
-  expect(linesOf(text, 'Note').some((note) => note.includes('before this period'))).toBe(isSaid);
+  const args = { state: 'problem', since: '3d' };
+  expect(tableOf((await lab.ask('list_recent_tasks', args)).text)).toMatchObject([{ in_a_row: '12' }]);
+  expect((await lab.ask('list_recent_tasks', args, { form: 'structured' })).structured.tasks).toMatchObject([{ times: 12 }]);
+  for (const field of ['times', 'in_a_row'])
+    expect(tableOf((await lab.ask('list_recent_tasks', { ...args, fields: [field] })).text)).toMatchObject([{ in_a_row: '12' }]);
 });

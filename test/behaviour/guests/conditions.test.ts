@@ -1,6 +1,7 @@
 import { afterAll, describe, expect, test } from 'vitest';
 import { askSmall } from '../../support/ask-small-cluster.ts';
 import { openHarness } from '../../support/harness.ts';
+import { HOUR, HomeLab, NOW } from '../../support/home-lab.ts';
 import { tableOf } from '../../support/read-answer.ts';
 import { openTwoDemos } from '../../support/two-demos.ts';
 import { checkRandomConditions, openFleet } from './random-fleet.ts';
@@ -282,4 +283,13 @@ describe('conditions in query=', () => {
     const { structured } = await askSmall(cluster, 'search_inventory', { query: 'load>8', deep: true });
     expect(structured.found).toMatchObject([{ id: '100' }]);
   });
+});
+
+test("a day in a condition is the nodes' day, as it is in since=", async () => {
+  const lab = new HomeLab();
+  // Noon in UTC on 1 January is 01:00 on the 2nd in Auckland.
+  lab.addGuest(100, { config: { meta: `ctime=${NEW_YEARS_NOON_2020}` } });
+  lab.responses['/nodes/{node}/time'] = { timezone: 'Pacific/Auckland', time: NOW, localtime: NOW + 13 * HOUR };
+  const { structured } = await lab.ask('list_guests', { where: ['created>2020-01-01'] }, { form: 'structured' });
+  expect(vmidsOf(structured)).toEqual([100]);
 });

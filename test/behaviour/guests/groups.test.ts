@@ -59,12 +59,11 @@ test('fields= adds to the usual totals, and a disk without a size is counted apa
   expect(summary).toContain('at least');
 });
 
-test('notes say that groups overlap, that they count templates, and what disk_size holds', async () => {
-  expect((await ask({ by: 'bridge' })).notes).toEqual([
-    expect.stringContaining('overlap'),
-    expect.stringContaining('pending'),
-    expect.stringContaining('1 template'),
-  ]);
+test('the answer says that groups overlap, that they count templates, and what disk_size holds', async () => {
+  expect(await ask({ by: 'bridge' })).toMatchObject({
+    summary: expect.stringContaining('1 template'),
+    notes: [expect.stringContaining('overlap'), expect.stringContaining('pending')],
+  });
   expect((await ask({ by: 'node', template: false })).notes ?? []).toEqual([]);
   expect((await ask({ by: 'storage', fields: ['disk_size'] })).notes).toContainEqual(expect.stringContaining('list=disks'));
 });

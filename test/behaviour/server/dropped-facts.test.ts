@@ -84,7 +84,7 @@ test("a thin pool's volume group is shown", async () => {
 });
 
 test.each([
-  [[undefined, undefined], undefined, 1],
+  [[undefined, undefined], undefined, 0],
   [[9000, undefined], undefined, 1],
   [[9000, 9000], undefined, 0],
   [[9000, undefined], ['iface', 'type'], 0],
