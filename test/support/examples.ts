@@ -104,6 +104,7 @@ export function examplesFor(world: DemoWorld): Examples {
       ...byName,
       ...spread(vmids, 6).map((args) => ({ ...args, sections: ['agent', 'backups'] })),
       ...vmids.map((args) => ({ ...args, sections: ['agent', 'snapshots', 'migration'] })),
+      ...containers.slice(0, 3).map((args) => ({ ...args, sections: ['disks'] })),
       { vmid: vmids.slice(0, 3).map((args) => args['vmid']) },
     ],
     get_guest_config: [
