@@ -63,9 +63,11 @@ export function withCardData(result: CallToolResult, tool: string, viewData: Ans
 
 function chooseCard(tool: string, viewData: Answer): CardName {
   const toolCard = CARDS.get(tool);
-  // Fall back to plain tables if the call chose its columns, because the other cards may need one that it left out.
-  const hasChosenColumns = record(viewData['asked'])['fields'] !== undefined;
-  if (toolCard === undefined || hasChosenColumns) return 'tables';
+  // Fall back to plain tables if the call chose its columns, because the other cards may need one that it left out. A period's
+  // backups have columns of their own.
+  const { fields, since } = record(viewData['asked']);
+  const hasOtherColumns = fields !== undefined || (toolCard === 'backups' && since !== undefined);
+  if (toolCard === undefined || hasOtherColumns) return 'tables';
   const isAboutOneObject = viewData['subject'] !== undefined;
   return toolCard === 'guest' && !isAboutOneObject ? 'guests' : toolCard;
 }

@@ -136,6 +136,7 @@ export function examplesFor(world: DemoWorld): Examples {
       ...vmids.slice(0, 2),
       { state: 'stale' },
       { max_age: '2d' },
+      { since: '30d' },
       { fields: ['vmid', 'days', 'reason'] },
     ],
     get_firewall_rules: [

@@ -7,7 +7,7 @@ const fresh = (vmid) => ({ vmid, state: 'covered', today: 'fresh' });
 const unread = (vmid) => ({ vmid, state: 'hidden', today: 'unseen', isUnread: true });
 
 test("joined pages count a guest once, by its last page, and have every page's alarms", () => {
-  const frame = { words: WORDS, requestedState: undefined, details: [] };
+  const frame = { words: WORDS, requestedStates: undefined, details: [] };
   const tallies = [
     createTally(frame, { guests: [fresh(100), unread(101)], alarms: 'Storage a is full' }),
     createTally(frame, { guests: [fresh(101)], alarms: 'Storage a is full' }),
@@ -23,7 +23,7 @@ test.each([
   ['hidden', "Found no guest tagged prod with backups that couldn't be checked, but 1 guest wasn't read"],
   ['covered', "2 of 3 guests tagged prod have a fresh and complete backup (100 and 101), but 1 guest wasn't read"],
 ])('the first sentence about state=%s counts the unread guests', (state, sentence) => {
-  expect(coverageSentences([fresh(100), fresh(101), unread(102)], WORDS, state)[0]).toBe(sentence);
+  expect(coverageSentences([fresh(100), fresh(101), unread(102)], WORDS, state && [state])[0]).toBe(sentence);
 });
 
 test.each([

@@ -67,7 +67,7 @@ describe('synonyms for arguments and values are accepted', () => {
     ['list_storage', { status: 'offline', type: 'backups' }, { state: 'inactive', content: 'backup' }],
     ['list_storage_content', { store: 'local', type: 'isos' }, { storage: 'local', content: 'iso' }],
     ['list_recent_tasks', { status: 'error', from: '24h', top: 5 }, { state: 'failed', since: '24h' }],
-    ['check_backup_coverage', { status: 'unprotected' }, { state: 'no-job' }],
+    ['check_backup_coverage', { status: 'unprotected' }, { state: ['no-job'] }],
     ['get_metrics', { id: '100', period: '7d' }, { vmid: 100, timeframe: 'week' }],
     ['get_task', { task: 'UPID:pve1:x', lines: '5' }, { upid: 'UPID:pve1:x', lines: 5 }],
     [

@@ -109,14 +109,12 @@ function traceOrigin(time: number, changes: readonly Task[], findBackupTime: (re
  */
 function findRestoredBackupTime(
   history: BackupHistory,
-  { upid, start = 0 }: Task,
+  restore: Task,
   guest: Guest,
   backupTimes: readonly number[],
 ): number | undefined {
-  // A file's name has its node's local time. The offset is taken from the newest log that names a guest.
-  const utcOffset = history.runs.find(({ log }) => log?.guests.length)?.log?.utcOffset ?? 0;
-  const volumeInRestoreLog = history.records.get(upid)?.volume;
-  const archive = parseArchiveName(volumeInRestoreLog, utcOffset);
+  const { start = 0 } = restore;
+  const archive = findRestoredArchive(history, restore);
   const isOfOtherVmid = archive !== undefined && archive.vmid !== guest.vmid;
   if (isOfOtherVmid) return undefined;
   const wasMadeByThisCluster = archive !== undefined && wasBackupRunningAt(history, archive.time);
@@ -128,6 +126,20 @@ function findRestoredBackupTime(
   const hadOtherName = formerName !== undefined && guest.name !== undefined && formerName !== guest.name;
   if (hadOtherName) return undefined;
   return archive?.time ?? backupTimes.find((time) => time < start) ?? SINCE_EVER;
+}
+
+function findRestoredArchive({ runs, records }: BackupHistory, { upid }: Task) {
+  // A file's name has its node's local time. The offset is taken from the newest log that names a guest.
+  const utcOffset = runs.find(({ log }) => log?.guests.length)?.log?.utcOffset ?? 0;
+  return parseArchiveName(records.get(upid)?.volume, utcOffset);
+}
+
+/** Returns a VMID's oldest task if that may have brought its guest from another cluster, by a migration or a restore. */
+export function findPossibleImport(history: BackupHistory, vmid: number): Task | undefined {
+  const task = history.tasksByGuest.get(vmid)?.at(-1);
+  if (task === undefined || !isTaskType(task, 'restore', 'remote-migration')) return undefined;
+  const archive = findRestoredArchive(history, task);
+  return archive !== undefined && wasBackupRunningAt(history, archive.time) ? undefined : task;
 }
 
 function wasBackupRunningAt({ runs }: BackupHistory, time: number): boolean {

@@ -37,7 +37,7 @@ import { planSearchStages } from './logs-to-read.ts';
 
 /** Maximum number of logs per node. It is this high because a script may start a task for each guest. */
 const MAX_LOGS = 150;
-/** A report or a deep health check reads this many times as many logs and lines. */
+/** A report, a deep health check or a question about a period reads this many times as many logs and lines. */
 const REPORT_FACTOR = 4;
 /** After every this many rounds, each search reads one more log per round, so that a long search speeds up. */
 const ROUNDS_PER_SPEED_UP = 4;
@@ -165,7 +165,7 @@ async function runSearches(
   sources: HistorySources,
   query: HistoryQuery,
 ): Promise<Reading<BackupHistory>> {
-  const reader = createLogReader(call, inventory);
+  const reader = createLogReader(call, inventory, call.readsAll || query.isThorough ? REPORT_FACTOR : 1);
   const buildHistory = createHistoryBuilder(sources);
   let history = buildHistory(reader.records);
   const stages = planSearchStages(history, query);
@@ -222,8 +222,7 @@ interface LogReader {
  * Creates a reader with a budget of logs and lines for each node. It gives up on a node once that is spent, or a request has
  * failed for a lasting reason. A spent budget becomes the gap `further backup logs on pve1 were not read`.
  */
-function createLogReader(call: Call, inventory: Inventory): LogReader {
-  const factor = call.readsAll ? REPORT_FACTOR : 1;
+function createLogReader(call: Call, inventory: Inventory, factor: number): LogReader {
   const budgets = new Map(
     onlineNodes(inventory).map((node) => [node, { logs: factor * MAX_LOGS, lines: factor * MAX_BACKUP_LINES }]),
   );

@@ -1,0 +1,188 @@
+/** The answer of check_backup_coverage about a period. It rests on the tasks alone, because pruning empties the lists of backups. */
+
+import { priorityOf } from '../../answer/priority.ts';
+import { duration, int, type RowOf, time } from '../../answer/spec.ts';
+import { sentences } from '../../answer/summary.ts';
+import { counted, formatDuration, formatPercent, isoMinute, isoTime, shortList, thousands } from '../../answer/units.ts';
+import { subtractGaps } from '../../answer/weigh-gaps.ts';
+import { visiblePrefix } from '../../api/gap-words.ts';
+import { unreadGaps } from '../../api/make-gaps.ts';
+import { type Gaps, mergeGaps } from '../../api/reading.ts';
+import { type BackupHistory, lacksWholeLog } from '../../models/backups/history/history.ts';
+import { findLastRemoval } from '../../models/backups/history/lineage.ts';
+import { type GuestPeriod, isGapKnown, readPeriodBackups, tasksBeginAt } from '../../models/backups/history/read-period.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { labelInSentence } from '../../pve/inventory/guest-names.ts';
+import { type Guest, type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
+import { guestCoverage } from '../../pve/inventory/inventory-gaps.ts';
+import { droppedTaskGaps } from '../../pve/tasks/read-kept-since.ts';
+import type { Task } from '../../pve/tasks/read-tasks.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { HOUR } from '../../util/time/durations.ts';
+import { lengthOf, type Period } from '../../util/time/period.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
+import type { PageRequest } from '../common/define-tool.ts';
+import type { Sentence } from '../common/first-lines.ts';
+import { describeScope, type Filters } from './coverage-filters.ts';
+import { countGuests, vmidsText } from './freshness.ts';
+
+export const periodColumns = {
+  runs: int('with since=, its backups that succeeded or failed'),
+  failed_runs: int(),
+  longest_gap: duration('longest time in the period without a good backup; absent if unknown'),
+  gap_began: time(),
+  gap_at_least: duration('if longest_gap is unknown'),
+  gap_at_most: duration(),
+  unclear_runs: int('runs that may have been meant for it, but stopped early or whose logs are unread'),
+  created: time('if within the period'),
+};
+
+/** A longer gap means that a night was missed. */
+const NIGHTLY_GAP_S = 36 * HOUR;
+/** More rows than this may span pages. */
+const ROWS_PER_PAGE = 50;
+const BY_VMID = 'by vmid';
+
+type Row = RowOf<typeof periodColumns> & Pick<Guest, 'vmid' | 'name' | 'node'>;
+
+interface PeriodQuestion {
+  readonly period: Period;
+  readonly guests: readonly Guest[];
+  readonly filters: Filters;
+  /** The gap above which guests are counted, in seconds. */
+  readonly maxAge: number | undefined;
+  readonly gaps: Gaps;
+  readonly notes: readonly string[];
+}
+
+export async function answerPeriod(call: Call, inventory: Inventory, question: PeriodQuestion, page: PageRequest) {
+  const [{ data, ...readGaps }, guestGaps] = await Promise.all([
+    readPeriodBackups(call, inventory, question.guests, question.period),
+    guestCoverage(call),
+  ]);
+  const { history, guests } = data;
+  const withoutLog = unique(guests.flatMap(({ unclearRuns }) => unclearRuns)).filter(lacksWholeLog);
+  const unread = withoutLog.flatMap(({ log, task }) => (!log?.isWhole && isOnline(inventory.nodes, task.node) ? task : []));
+  // A later page may get further with the logs, which would change the order of the gaps.
+  const isByVmid = page.after === undefined ? unread.length > 0 && guests.length > ROWS_PER_PAGE : page.after[0] === BY_VMID;
+  const key = ({ vmid, longest_gap, gap_at_least }: Row) => [isByVmid ? BY_VMID : -(longest_gap ?? gap_at_least ?? 0), vmid];
+  const shortLists = unique(guests.flatMap(({ unlistedNodes }) => unlistedNodes)).filter((node) =>
+    Number.isFinite(history.listedSince.get(node)),
+  );
+  const periodGaps = mergeGaps(
+    // The history's own gap about dropped tasks is for the last eight days, and not for this period.
+    subtractGaps(readGaps, droppedTaskGaps(history.listedSince, 0, call.now())),
+    unreadGaps(shortLists.length > 0, `the tasks of ${shortList(shortLists.sort())} don't reach back to the start of the period`),
+    unreadGaps(withoutLog.length > 0, `${counted(withoutLog.length, 'backup log is', 'backup logs are')} unread or gone`),
+  );
+  const notes = [
+    describeTaskLists(history),
+    describeRemoved(history, question),
+    guests.some(({ guest, unlistedNodes }) => unlistedNodes.length > 0 && !unlistedNodes.includes(guest.node)) &&
+      'Some guests may have been backed up on another node, whose tasks are missing.',
+    isByVmid && 'Rows are sorted by vmid, not worst first, because some logs are unread.',
+  ];
+  return {
+    ...summarise(guests, question, `${visiblePrefix(guestGaps)}guest`),
+    sections: { guests: { rows: guests.map(toRow), key } },
+    gaps: mergeGaps(periodGaps, question.gaps, guestGaps),
+    gapsToHighlight: periodGaps,
+    notes: [...notes.filter((note) => typeof note === 'string'), ...question.notes],
+    next: stepsToReadOn(question, unread),
+  };
+}
+
+/** Returns the first two lines, and their priority. */
+function summarise(guests: readonly GuestPeriod[], question: PeriodQuestion, noun: string) {
+  const { period, filters, maxAge = NIGHTLY_GAP_S } = question;
+  const scope = describeScope(filters);
+  const emptyText = filters.vmid
+    ? `Guest ${filters.vmid} was created after that period.`
+    : `Found no ${noun}${scope} in that period.`;
+  if (guests.length === 0) return { headline: emptyText };
+  const subject = filters.vmid ? `guest ${filters.vmid}` : countGuests(guests.length, { noun, scope });
+  const results = guests.flatMap((guest) => guest.results);
+  const good = results.filter(({ ok }) => ok).length;
+  const stopped = unique(guests.flatMap(({ unclearRuns }) => unclearRuns)).filter((run) => !lacksWholeLog(run)).length;
+  const unknown = guests.filter((guest) => !isGapKnown(guest)).map(({ guest }) => guest);
+  const late = guests.filter(({ certainGap }) => lengthOf(certainGap) > maxAge).length;
+  const mayBeLate = guests.filter(({ possibleGap }) => lengthOf(possibleGap) > maxAge).length;
+  const newer = question.guests.length - guests.length;
+  const headline = sentences([
+    describeShare(good, results.length, subject, guests.some(hasUnseenRuns)),
+    stopped > 0 && `Besides, ${counted(stopped, 'run')} failed before reaching some guests`,
+    describeWorst(guests),
+    unknown.length > 0 && `The gaps of ${vmidsText(unknown)} aren't fully known`,
+  ]);
+  const lateCount = late === mayBeLate ? thousands(late) : `Between ${thousands(late)} and ${thousands(mayBeLate)}`;
+  const subline = sentences([
+    guests.length > 1 && `${lateCount} of ${subject} went over ${formatDuration(maxAge)} without a good backup`,
+    `The period is ${isoMinute(period.from)} to ${isoMinute(period.to)}`,
+    newer > 0 && `The counts leave out ${counted(newer, 'guest')} created since`,
+  ]);
+  return { headline, subline, priority: priorityOf({ warning: [late, results.length - good + stopped] }) };
+}
+
+function hasUnseenRuns({ unlistedNodes, unclearRuns }: GuestPeriod): boolean {
+  return unlistedNodes.length > 0 || unclearRuns.some(lacksWholeLog);
+}
+
+function toRow(tally: GuestPeriod): Row {
+  const { guest, results, certainGap, possibleGap, unclearRuns, created } = tally;
+  const [least, most] = [lengthOf(certainGap), lengthOf(possibleGap)];
+  const hasCounts = results.length > 0 || !hasUnseenRuns(tally);
+  return {
+    vmid: guest.vmid,
+    name: guest.name,
+    node: guest.node,
+    created,
+    unclear_runs: unclearRuns.length || undefined,
+    gap_began: least > 0 ? certainGap.from : undefined,
+    ...(hasCounts && { runs: results.length, failed_runs: results.filter(({ ok }) => !ok).length }),
+    ...(isGapKnown(tally) ? { longest_gap: least } : { gap_at_least: least || undefined, gap_at_most: most }),
+  };
+}
+
+function describeShare(good: number, runs: number, subject: string, isPartial: boolean): string {
+  if (runs === 0) return isPartial ? `Can't tell which backups of ${subject} ran` : `No backup of ${subject} ran`;
+  // Rounds down, so that a failure never reads as 100%.
+  const share = formatPercent(Math.floor((1000 * good) / runs) / 1000);
+  return `For ${subject}, ${thousands(good)} of ${thousands(runs)}${isPartial ? ' known' : ''} backups succeeded (${share})`;
+}
+
+function describeWorst(guests: readonly GuestPeriod[]): Sentence {
+  const [worst] = guests.toSorted((a, b) => lengthOf(b.certainGap) - lengthOf(a.certainGap) || a.guest.vmid - b.guest.vmid);
+  if (worst === undefined || lengthOf(worst.certainGap) === 0) return undefined;
+  const length = `${isGapKnown(worst) ? '' : 'at least '}${formatDuration(lengthOf(worst.certainGap))}`;
+  return `The longest ${guests.every(isGapKnown) ? '' : 'known '}gap without a good backup is ${length}, for ${labelInSentence(worst.guest)}`;
+}
+
+/** Says from when the nodes still have their tasks, shortest list first. */
+function describeTaskLists(history: BackupHistory): Sentence {
+  const starts = [...history.listedSince.keys()]
+    .map((node) => ({ node, since: tasksBeginAt(history, node) }))
+    .filter(({ since }) => Number.isFinite(since))
+    .sort((a, b) => b.since - a.since);
+  const texts = starts.map(({ node, since }) => `${isoMinute(since)} on ${node}`);
+  return texts.length > 0 && `The nodes still have their tasks since ${shortList(texts)}.`;
+}
+
+function describeRemoved(history: BackupHistory, { period, filters }: PeriodQuestion): Sentence {
+  if (filters.vmid !== undefined || describeScope(filters) !== '') return undefined;
+  const present = new Set(history.guests.map(({ vmid }) => vmid));
+  const removed = [...history.tasksByGuest.keys()]
+    .filter((vmid) => vmid !== undefined && !present.has(vmid) && (findLastRemoval(history, vmid)?.start ?? 0) > period.from)
+    .map((vmid) => ({ vmid }));
+  return removed.length > 0 && `The counts leave out the guests that have been removed: ${vmidsText(removed)}.`;
+}
+
+/** Logs are read newest first, so the period is split where the newest unread run ended. Failing that, one node gets all the time. */
+function stepsToReadOn({ period: { from, to }, filters: { node, pool, tag, vmid } }: PeriodQuestion, unread: readonly Task[]) {
+  if (unread.length === 0) return [];
+  const suggest = (since: number, until: number, effect: string, onNode = node) =>
+    suggestCall('check_backup_coverage', { node: onNode, pool, tag, vmid, since: isoTime(since), until: isoTime(until) }, effect);
+  const split = Math.max(...unread.map(({ end = to }) => end)) + 1;
+  if (split < to)
+    return [suggest(from, split, 'reads on in the older logs.'), suggest(split, to, 'counts the newer part alone.')];
+  return (node ?? vmid) === undefined ? [suggest(from, to, "reads fewer logs, for one node's guests.", unread[0]?.node)] : [];
+}
