@@ -126,6 +126,7 @@ export function examplesFor(world: DemoWorld): Examples {
       ...(guest === undefined ? [] : storages.map((args) => ({ ...args, vmid: guest.vmid, content: 'backup' }))),
       ...whole,
       { content: 'iso' },
+      { unused: true },
       // Backups are summarised per guest only if there is no limit.
       { content: 'backup', limit: undefined },
     ],
