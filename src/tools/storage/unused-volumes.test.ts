@@ -119,8 +119,8 @@ test.each([
 ])('a volume is counted apart if %s', async (_, volids, change) => {
   const lab = labWith(volids);
   change(lab);
-  const { listed, apart, summary } = await unusedIn(lab);
-  expect([listed, apart]).toEqual([[], volids.length]);
+  const { listed, apart, summary, coverage } = await unusedIn(lab);
+  expect([listed, apart, coverage]).toEqual([[], volids.length, 'partial']);
   expect(summary).toMatch(/^Can't tell /);
 });
 

@@ -5,7 +5,7 @@ import { naturalKey } from '../../answer/sort-key.ts';
 import type { RowOf, SortKey } from '../../answer/spec.ts';
 import { counted, inSentence, sum } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
-import { unreadGaps } from '../../api/make-gaps.ts';
+import { capGaps, unreadGaps } from '../../api/make-gaps.ts';
 import { coverageOf, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { checkSegment } from '../../pve/api/segments.ts';
@@ -75,6 +75,11 @@ export async function listUnusedVolumes(
       `${late}: give a local storage= and its node=, or use --output csv in a shell, which waits longer`,
     ),
   );
+  const unexplained = capGaps(
+    unknown.length > 0 && coverageOf(search) === 'complete' && lateCount === 0,
+    'the volumes that are left out',
+    "a locked guest, a VM's args or something other than a guest's drive may use them",
+  );
   const isPartial = coverageOf(gaps) !== 'complete' || unknown.length > 0 || readsOn;
   const where = query.storage ?? counted(unique(results.map(({ storage }) => storage.storage)).length, 'storage');
   const ifNone = isPartial ? `Can't tell whether there are unused volumes on ${where}` : `Found no unused volumes on ${where}`;
@@ -100,6 +105,7 @@ export async function listUnusedVolumes(
     gapsToHighlight: gaps,
     gaps: mergeGaps(
       gaps,
+      unexplained,
       await hiddenDetails(
         call,
         found.flatMap(({ backup }) => backup ?? []),
