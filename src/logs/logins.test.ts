@@ -25,7 +25,12 @@ test.each([
   [web("admin@pam msg=no such user ('admin@pam')"), '|web|192.0.2.1||1|'],
   // A console's ticket is checked without looking the account up.
   [web('made-up@pam msg=permission denied - invalid PVEVNC ticket'), '|web|192.0.2.1||1|'],
-  [api("token 'zabbix' access expired"), 'zabbix|API token|||1|'],
+  [api("token 'zabbix' access expired"), "token 'zabbix'|API token|||1|"],
+  ['sshd[9]: error: PAM: Authentication failure for illegal user sunflower from 192.0.2.1', '|SSH password|192.0.2.1|0|1|'],
+  [
+    'sshd[9]: error: PAM: Have exhausted maximum number of retries for service for root from 192.0.2.1',
+    'root|SSH password|192.0.2.1|0|1|',
+  ],
   [api("no such token 'sunflower' for user 'anna@pve'"), 'anna@pve|API token|||1|'],
   [api('invalid token value!'), '|API token|||1|'],
   [api("'sunflower' is not a valid token ID - not able to split into user and token parts"), '|API token|||1|'],

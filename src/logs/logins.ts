@@ -58,7 +58,7 @@ const SSH_RULES: readonly Rule[] = [
   ['failed', WAY.password, startsWith`Failed password for ${SSH_USER_FROM} ${PEER} ssh2$`],
   ['prompt', WAY.password, startsWith`Failed keyboard-interactive\S* for ${SSH_USER_FROM} ${PEER} ssh2$`],
   // With UseDNS, this line has a host name.
-  ['pam', WAY.password, startsWith`error: PAM: [\w ;]+? for ${SSH_USER_FROM} (?:${ADDRESS}|\S+)$`],
+  ['pam', WAY.password, startsWith`error: PAM: [\w ;]+?(?: for service)? for ${SSH_USER_FROM} (?:${ADDRESS}|\S+)$`],
   ['named', WAY.ssh, startsWith`Invalid user .* ${PEER}$`],
   // sshd cuts a name at its first colon, and the client's own text can follow one.
   [
@@ -81,7 +81,8 @@ const PROXMOX_RULES: readonly Rule[] = [
   ['failed', WAY.web, startsWith`${WEB_FAILURE}(?:${PVE_ACCOUNT} msg=(?:${REASONS_OF_ACCOUNT})$)?`],
   ['failed', WAY.openId, startsWith`openid authentication failure; rhost=(?:${ADDRESS} )?`],
   // A refused request has no address. One with an expired ticket is only a browser that was left open, and has no rule.
-  ['failed', WAY.token, startsWith`authentication failure: token '${PVE_ACCOUNT}' access expired$`],
+  // An expired token is logged without its user, so the word `token` keeps it from passing for one.
+  ['failed', WAY.token, startsWith`authentication failure: (?<account>token '\S+') access expired$`],
   ['failed', WAY.token, startsWith`authentication failure: no such token '\S+' for user '${PVE_ACCOUNT}'$`],
   ['failed', WAY.token, startsWith`authentication failure: (?:invalid token|no tokenid|no such token|.* is not a valid token)`],
   ['failed', WAY.api, startsWith`authentication failure: (?:user '${PVE_ACCOUNT}' ${BLOCKED}$|no such user)`],

@@ -2,7 +2,7 @@ import { loginLines, type Visit } from 'fake-proxmox/world/logins.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Harness, openHarness } from '../../../test/support/harness.ts';
 import { giveLogins, loginRows } from '../../../test/support/logins.ts';
-import { headlineOf } from '../../../test/support/read-answer.ts';
+import { headlineOf, openingOf } from '../../../test/support/read-answer.ts';
 
 let h: Harness;
 beforeAll(async () => {
@@ -36,7 +36,22 @@ test.each([
   );
   expect(JSON.stringify(forms)).not.toMatch(/sunflower|192\.0\.2\.66/i);
   expect(JSON.stringify(forms[2]?.tables)).toContain(GUESS.address);
-  expect(await loginRows(h)).toMatchObject([{ account: '(not named)', address: GUESS.address, succeeded: 0, failed: 7 }]);
+  expect(await loginRows(h)).toMatchObject([{ account: '(not named)', address: GUESS.address, failed: 7 }]);
+});
+
+test.each([
+  [['key', 'password'], 0],
+  [['password', 'web'], undefined],
+] as const)('guesses by %j in one row have succeeded: %s', async (ways, succeeded) => {
+  const visits = ways.map((how, pid): Visit => ({ ...GUESS, name: 'admin', how, pid: pid + 10, wrong: 1 }));
+  giveLogins(h, 'pve1', visits.flatMap(loginLines));
+  expect((await loginRows(h)).map((row) => row.succeeded)).toEqual([succeeded]);
+});
+
+test('a line that a renewal or a first factor leaves too is not called a login', async () => {
+  giveLogins(h, 'pve1', loginLines({ ...GUESS, name: 'anna', exists: true, how: 'web', pid: 10, wrong: 0, succeeds: true }));
+  const opening = openingOf((await h.call('review_access', LOGINS)).text);
+  expect([opening.includes('anna'), /logged in|no successful/i.test(opening)]).toEqual([true, false]);
 });
 
 test.each([

@@ -93,7 +93,7 @@ export async function loginsAnswer(args: ArgsOf<typeof LOGIN_PARAMS>, call: Call
     sections: { logins: { rows: shown.map(toCells), key: sortKey, rowsName: 'rows' } },
     gaps: mergeGaps(gaps, own),
     gapsToHighlight: gaps,
-    gapsAlreadyInHeadline: { ...gaps, hidden: [], problems: [] },
+    gapsAlreadyInHeadline: { ...gaps, problems: [] },
     notes: [...asked.notes, ...notesOn(shown)],
     next,
   };
@@ -147,6 +147,8 @@ function fold(rows: readonly Row[], sources: readonly Source[]): readonly Row[] 
   return [...groupBy(labelled, (row) => (isFolded(row) ? row.address : row)).values()].map((group) => ({
     ...group[0],
     ...totalOf(group),
+    // A success on the web has no address, so nobody knows whether these had one.
+    ...(group.some(({ succeeded }) => succeeded === undefined) && { succeeded: undefined }),
     way: listed(group.map(({ way }) => way)),
     node: listed(group.map(({ node }) => node)),
   }));
@@ -160,8 +162,11 @@ function summarise(rows: readonly Row[], sources: readonly Source[], extent: str
   const [busiest] = sources;
   const origin = sources.length > 1 ? `${thousands(sources.length)} addresses` : busiest?.address;
   const gotIn = sources.filter(({ hasSucceeded }) => hasSucceeded).map(({ address }) => address);
-  const admitted = rows.filter(({ address, succeeded, tickets }) => address !== OWN_NODES && (succeeded || tickets));
-  const accounts = unique(admitted.flatMap(({ account }) => account ?? [])).toSorted(compareNatural);
+  const accountsWith = (count: 'succeeded' | 'tickets'): string => {
+    const accounts = rows.flatMap((row) => (row[count] && row.address !== OWN_NODES ? (row.account ?? []) : []));
+    return inSentence(unique(accounts).toSorted(compareNatural), 'and', 2 * MAX_NAMED);
+  };
+  const [loggedIn, ticketed] = [accountsWith('succeeded'), accountsWith('tickets')];
   return {
     headline: sentences([
       `Found ${counted(failed, 'failed login')}${origin ? ` from ${origin}` : ''} ${extent}`,
@@ -171,9 +176,9 @@ function summarise(rows: readonly Row[], sources: readonly Source[], extent: str
       sources.length > 1 && `The busiest is ${busiest?.address}, with ${busiest?.failed}`,
       gotIn.length > 0 && `Failed, but also logged in over SSH: ${inSentence(gotIn, 'and', MAX_NAMED)}`,
       ofNodes > 0 && `${counted(ofNodes, 'SSH connection')} between the nodes ended without a login`,
-      accounts.length > 0
-        ? `Authenticated: ${inSentence(accounts, 'and', 2 * MAX_NAMED)}`
-        : 'Found no successful login by a user',
+      loggedIn && `Logged in: ${loggedIn}`,
+      ticketed && `Gave the right password or renewed a session on the web: ${ticketed}`,
+      !loggedIn && !ticketed && 'Found no successful login by a user',
     ]),
     priority: priorityOf({ info: [failed, refused] }),
   };

@@ -96,6 +96,7 @@ test.each([
 test.each([
   ['both IP versions', { gateway: '10.0.0.1', gateway6: 'fe80::1' }, undefined, /^10\.0\.0\.1, fe80::1$/],
   ['no gateway', {}, undefined, /^none$/],
+  ['an interface that is not in use', { gateway: '10.0.0.1', active: 0 }, undefined, /^none$/],
   ['DHCP', { method: 'dhcp' }, undefined, /^unknown/],
   ['a command', { options: ['post-up ip route add default via 10.0.0.1'] }, undefined, /^unknown/],
   ['a pending change', { gateway: '10.0.0.2' }, '-\tgateway 10.0.0.1\n+\tgateway 10.0.0.2\n', /^10\.0\.0\.1$/],
@@ -115,10 +116,10 @@ test('a read that fails leaves only its own column unknown', async () => {
 
 test('with several clusters, each has its rows and its total', async () => {
   const [north, south] = [16, 24].map((cores) => labWith({ status: { cpuinfo: { sockets: 2, cores, cpus: 2 * cores } } }));
-  const args = { fields: ['cores'], cluster: 'all' };
+  const args = { fields: ['physical_cores'], cluster: 'all' };
   expect((await askLabs({ north, south }, 'list_nodes', args, STRUCTURED)).structured.nodes).toEqual([
-    { cluster: 'north', node: 'pve1', cores: 16 },
-    { cluster: 'south', node: 'pve1', cores: 24 },
+    { cluster: 'north', node: 'pve1', physical_cores: 16 },
+    { cluster: 'south', node: 'pve1', physical_cores: 24 },
   ]);
   const { text } = await askLabs({ north, south }, 'list_nodes', args);
   expect(text).toMatch(/16 physical cores[\s\S]*24 physical cores/);
@@ -128,4 +129,9 @@ test('a wrong field is refused with the right ones', async () => {
   const { text } = await new HomeLab().ask('list_nodes', { fields: ['subscription_key'] });
   expect(text).toMatch(/^Error \(bad-argument\)/);
   expect(text).toContain(ALL.join(', '));
+});
+
+test('fields=cores is refused, since it can mean cores or threads', async () => {
+  const { isError, text } = await new HomeLab().ask('list_nodes', { fields: ['cores'] });
+  expect([isError, /\bcpus\b/.test(text), text.includes('physical_cores')]).toEqual([true, true, true]);
 });
