@@ -10,7 +10,9 @@
  */
 
 import type { Area, CheckFinding } from '../../findings/check.ts';
+import type { Dependency } from '../../models/dependencies/dependencies.ts';
 import type { Subject } from './define-subject.ts';
+import type { Examined } from './examine-subject.ts';
 import { isOfHaService, isOwn } from './subject.ts';
 
 const DISKS = "its disks' storage";
@@ -27,7 +29,16 @@ export function linkToGuest(result: CheckFinding, subject: Subject): string | un
   const { on, task } = result.finding;
   if (guest === undefined || task !== undefined || isOwn(result, subject)) return undefined;
   if (isOfHaService(result)) return 'HA, which manages it';
-  const holdsOnlyMedia = on.storage !== undefined && directDependencies.mediaStorages?.includes(on.storage) === true;
-  if (holdsOnlyMedia) return 'the storage of its CD image or snippet';
-  return LINK_BY_AREA[result.check.area] ?? 'its node';
+  const link = LINK_BY_AREA[result.check.area] ?? 'its node';
+  const { mediaStorages = [] } = directDependencies;
+  if (link !== DISKS || mediaStorages.length === 0) return link;
+  // A finding about a pool or a disk doesn't say which of the guest's storages lie on it.
+  if (on.storage === undefined) return 'the storage of its disks, CD image or snippet';
+  return mediaStorages.includes(on.storage) ? 'the storage of its CD image or snippet' : link;
+}
+
+/** Returns the storages that hold a guest's disks, and lie on its node's own disks. */
+export function localDiskStorages({ subject, dependencies }: Pick<Examined, 'subject' | 'dependencies'>): readonly Dependency[] {
+  const { mediaStorages = [] } = subject.directDependencies;
+  return dependencies.filter(({ name, localDisks }) => localDisks !== undefined && !mediaStorages.includes(name));
 }

@@ -42,10 +42,11 @@ export function hasZfs(node: string, storages: Inventory['storages']): boolean {
   return storages.some((row) => row.node === node && row.plugin === 'zfspool');
 }
 
-/** The nodes whose ZFS cache is worth a request. */
+/** The nodes whose ZFS cache is worth a request: those with a ZFS storage, and those whose storages the token can't see. */
 export function nodesWithZfs({ nodes, storages }: Inventory): readonly string[] {
+  const mayHaveZfs = (node: string): boolean => hasZfs(node, storages) || storages.every((row) => row.node !== node);
   return nodes
-    .filter(({ node, status, hasMetrics }) => status === 'online' && hasMetrics && hasZfs(node, storages))
+    .filter(({ node, status, hasMetrics }) => status === 'online' && hasMetrics && mayHaveZfs(node))
     .map(({ node }) => node);
 }
 

@@ -33,6 +33,8 @@ export interface Population {
   /** What is missing because a node is out of the cluster. */
   readonly membershipGaps: Gaps;
   readonly filters: Filters;
+  /** True if a condition compares times, and the nodes' time zone couldn't be read. */
+  readonly lacksZone?: boolean;
   sortedBy(sort: Sort): readonly Listed[];
 }
 

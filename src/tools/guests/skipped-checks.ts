@@ -7,7 +7,7 @@ import { type Gaps, mergeGaps, NO_GAPS, NOT_ASKED } from '../../api/reading.ts';
 import { CHECK } from '../../findings/check-ids.ts';
 import type { FactName } from '../../health/all-facts.ts';
 import type { SubjectExamination } from '../../health/subject/examine-subject.ts';
-import { isDiskPool } from '../../models/dependencies/dependencies.ts';
+import { localDiskStorages } from '../../health/subject/link-to-guest.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { onlyWith, textFor } from '../../util/words/phrase.ts';
 
@@ -49,11 +49,11 @@ export function skippedOnNode(examination: SubjectExamination | undefined, sugge
 }
 
 /**
- * Names what a guest's all-clear must own up to in its first line: the node's disks, if the guest's data lies on a pool of them
- * or on one that is passed through, and not all were checked. A quick check reads none, or only those that can't be asleep.
+ * Names what a guest's all-clear must own up to in its first line: the node's disks, if the guest's data lies on them, and
+ * not all were checked. A quick check reads none, or only those that can't be asleep.
  */
 export function nameUncheckedDisks({ subject, dependencies, run, checkGaps }: SubjectExamination): readonly string[] {
-  const liesOnDisks = subject.directDependencies.withAllPools === true || dependencies.some(isDiskPool);
+  const liesOnDisks = subject.directDependencies.withAllPools === true || localDiskStorages({ subject, dependencies }).length > 0;
   const hasRun = run.some(({ id }) => id === CHECK.diskFailing);
   const isPartial = checkGaps.some(({ check, skippedName }) => check.id === CHECK.diskFailing && skippedName !== undefined);
   return liesOnDisks && (!hasRun || isPartial) ? ["its node's disks"] : [];

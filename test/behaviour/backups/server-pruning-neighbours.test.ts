@@ -107,3 +107,9 @@ test('a job with a retention of its own says nothing of an unread server, and no
 test('no server is asked for a disabled job', async () => {
   expect(await ask('list_backup_jobs', [{ host: AT_ADDRESS }], { job: { enabled: 0 } })).toMatchObject({ kept: [], asked: [] });
 });
+
+test("the retention alone doesn't hide that the server prunes", async () => {
+  const textWith = async (...fields) => (await ask('list_backup_jobs', [{ host: AT_ADDRESS }], { args: { fields } })).text;
+  expect(await textWith('id', 'retention')).toContain('server_prunes_to');
+  expect(await textWith('id', 'schedule')).not.toContain('server_prunes_to');
+});

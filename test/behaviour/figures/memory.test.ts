@@ -28,6 +28,24 @@ describe('the ZFS cache', () => {
     expect(structured.nodes).toMatchObject([{ mem_available_bytes: 54 * GIB }]);
   });
 
+  test.each([[undefined], [['mem_available', 'kernel']], [['mem', 'kernel']]])(
+    'list_nodes with the fields %j says if a notable cache is of unknown size',
+    async (fields) => {
+      const notesAt = (used) => {
+        const lab = labUsing(used, used - 8);
+        lab.responses['/nodes/{node}/rrddata'] = [];
+        return notesAbout('ZFS cache', lab, 'list_nodes', { fields });
+      };
+      expect([(await notesAt(56)).length, (await notesAt(20)).length]).toEqual([1, 0]);
+    },
+  );
+
+  test("list_nodes counts it for a token that can't see the storages", async () => {
+    const lab = Object.assign(labUsing(56, 48), { storages: [] });
+    const { structured } = await lab.ask('list_nodes', {}, { form: 'structured' });
+    expect(structured.nodes).toMatchObject([{ mem_available_bytes: 54 * GIB }]);
+  });
+
   test('check_capacity names only the node that it was asked about', async () => {
     const lab = labUsing(56, 48);
     lab.nodes = ['pve1', 'pve2'];

@@ -292,4 +292,6 @@ test("a day in a condition is the nodes' day, as it is in since=", async () => {
   lab.responses['/nodes/{node}/time'] = { timezone: 'Pacific/Auckland', time: NOW, localtime: NOW + 13 * HOUR };
   const { structured } = await lab.ask('list_guests', { where: ['created>2020-01-01'] }, { form: 'structured' });
   expect(vmidsOf(structured)).toEqual([100]);
+  lab.responses['/nodes/{node}/time'] = {};
+  expect((await lab.ask('list_guests', { where: ['created>2020-01-01'] })).text).toContain('taken as UTC');
 });

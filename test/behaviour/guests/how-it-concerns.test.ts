@@ -1,11 +1,12 @@
 /** How a finding about something else reaches a guest, and what an all-clear about a guest rests on. */
 
 import { describe, expect, test } from 'vitest';
-import { HomeLab } from '../../support/home-lab.ts';
+import { HOUR, HomeLab } from '../../support/home-lab.ts';
 import { headlineOf } from '../../support/read-answer.ts';
 import { GIB } from '../../support/small-cluster.ts';
 
 const STRUCTURED = { form: 'structured' };
+const HDD = { storage: 'hdd', type: 'dir', path: '/mnt/pve/hdd', content: 'images', total: 2_000 * GIB, used: GIB };
 
 function labWith(guest = {}) {
   const lab = new HomeLab();
@@ -55,6 +56,12 @@ describe.each(['check_health', 'get_guest'])('%s', (tool) => {
     expect(await linksIn(lab, tool)).toMatchObject({ 'PVE-S01': 'the storage of its CD image or snippet' });
   });
 
+  test('says that a dead bridge port reaches the guest through its network', async () => {
+    const lab = labWith({ config: { net0: 'virtio=BC:24:11:00:00:64,bridge=vmbr1' } });
+    lab.interfaces = [{ iface: 'vmbr1', type: 'bridge', active: 1, autostart: 1, bridge_ports: 'eno2' }];
+    expect(await linksIn(lab, tool)).toEqual({ 'PVE-W06': 'its network' });
+  });
+
   test("gives the guest's own finding no link", async () => {
     const links = await linksIn(labWith({ fileSystems: [{ share: 0.99 }] }), tool);
     expect(Object.values(links)).toEqual([undefined]);
@@ -82,10 +89,18 @@ describe.each(['check_health', 'get_guest'])('%s', (tool) => {
   test.each([
     ['a ZFS pool', {}, true],
     ['a disk that is passed through', { scsi0: '/dev/disk/by-id/ata-A1,size=930G' }, true],
+    ['a directory', { scsi0: 'hdd:100/vm-100-disk-0.qcow2,size=8G' }, true],
+    [
+      'a share, with a local CD image',
+      { scsi0: 'nas:100/vm-100-disk-0.raw,size=8G', ide2: 'local:iso/a.iso,media=cdrom' },
+      false,
+    ],
     ['a share', { scsi0: 'nas:100/vm-100-disk-0.qcow2,size=8G' }, false],
   ])("an all-clear for a guest on %s says that the node's disks were skipped: %s", async (_, config, isSaid) => {
     const lab = labWith({ config });
     lab.storages.push({ storage: 'nas', type: 'nfs', content: 'images', shared: 1, total: 100 * GIB, used: GIB });
+    lab.storages.push(HDD);
+    lab.responses['/nodes/{node}/storage/{storage}/content'] = [{ volid: 'local:iso/a.iso', content: 'iso', size: GIB }];
     const headline = headlineOf((await lab.ask(tool, { vmid: 100 })).text);
     expect([/No problems found/.test(headline), headline.includes("node's disks")]).toEqual([true, isSaid]);
   });
@@ -98,9 +113,30 @@ test('a full backup target is named as that, also in the first line', async () =
   expect(headlineOf((await lab.ask('check_health', { vmid: 100 })).text)).toContain('its backup target');
 });
 
+test('a full storage of both its disks and its backups is named as both', async () => {
+  const lab = labWith({ config: { scsi0: 'hdd:100/vm-100-disk-0.raw,size=8G' } });
+  lab.storages.push({ ...HDD, content: 'images,backup', used: HDD.total });
+  lab.jobs[0].storage = 'hdd';
+  expect(await linksIn(lab, 'check_health')).toMatchObject({ 'PVE-S03': "its disks' storage, and its backup target" });
+});
+
+test.each([
+  ['pve-ha-crm', false],
+  ['watchdog-mux', false],
+  ['pvestatd', true],
+])('a failed %s concerns a guest outside HA: %s', async (service, isShown) => {
+  const lab = labWith();
+  lab.responses['/nodes/{node}/services'] = [
+    { name: service, service, state: 'dead', 'active-state': 'failed', 'unit-state': 'enabled' },
+  ];
+  lab.responses['/cluster/ha/status/current'] = [{ id: 'service:vm:101', type: 'service', sid: 'vm:101', state: 'started' }];
+  expect('PVE-N08' in (await linksIn(lab, 'check_health', { check: ['N08'] }))).toBe(isShown);
+});
+
 describe('a deep check of one guest', () => {
-  function labWithDisks(healthOfOwn, healthOfOther) {
-    const lab = labWith();
+  function labWithDisks(healthOfOwn, healthOfOther, config = {}) {
+    const lab = labWith({ config });
+    lab.storages.push(HDD);
     const disk = { ...lab.disks[0], type: 'hdd' };
     lab.disks = [
       { ...disk, health: healthOfOwn },
@@ -117,6 +153,31 @@ describe('a deep check of one guest', () => {
     expect(await linksIn(labWithDisks('FAILED!', 'PASSED'), 'check_health', { deep: true })).toEqual({
       'PVE-D01': "its disks' storage",
     });
+  });
+
+  test.each([
+    ['/dev/my-vg/games', true],
+    ['/dev/mapper/my--vg-games', true],
+    ['/dev/mapper/my--vg--2-games', false],
+  ])('finds the failing disk under %s: %s', async (volume, isFound) => {
+    const lab = labWithDisks('PASSED', 'FAILED!', { scsi0: `${volume},size=8G` });
+    lab.responses['/nodes/{node}/disks/lvm'] = { children: [{ name: 'my-vg', children: [{ name: '/dev/sdb' }] }] };
+    expect('PVE-D01' in (await linksIn(lab, 'check_health', { deep: true }))).toBe(isFound);
+  });
+
+  test("shows a failing disk that may hold the guest's directory, and says that this isn't known", async () => {
+    const inDirectory = { scsi0: 'hdd:100/vm-100-disk-0.raw,size=8G' };
+    const links = (...healths) => linksIn(labWithDisks(...healths, inDirectory), 'check_health', { deep: true });
+    expect(await links('PASSED', 'FAILED!')).toEqual({ 'PVE-D01': expect.stringContaining('if that lies on this disk') });
+    expect(await links('FAILED!', 'PASSED')).toEqual({});
+  });
+
+  test("isn't replaced by the disks that a symptom has had read, since those leave out hard disks", async () => {
+    const lab = labWithDisks('PASSED', 'PASSED');
+    lab.addTask('qmigrate', 100, HOUR, 'migration aborted');
+    const { text, sent } = await lab.ask('check_health', { vmid: 100, severity: 'critical' });
+    expect(sent.some(({ path }) => path.endsWith('/disks/list'))).toBe(true);
+    expect(text).toContain('hard disks');
   });
 
   test('gives a plain all-clear if only another disk fails', async () => {
@@ -142,4 +203,10 @@ test("sections=disks shows how full a VM's file systems are, and not its storage
   const lab = labWith({ fileSystems: [{ share: 0.97 }] });
   const { text } = await lab.ask('get_guest', { vmid: 100, sections: ['disks'] });
   expect(text.match(/[\d.]+%/g)).toEqual(['97%', '97%']);
+});
+
+test("sections=disks shows how full a container's root disk is", async () => {
+  const lab = labWith({ type: 'lxc', row: { disk: 6 * GIB } });
+  const { disks } = (await lab.ask('get_guest', { vmid: 100, sections: ['disks'] }, STRUCTURED)).structured;
+  expect(disks).toMatchObject([{ key: 'rootfs', used_pct: 75 }]);
 });

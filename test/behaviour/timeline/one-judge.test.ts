@@ -16,12 +16,15 @@ function labThatLogged(...lines) {
   return lab;
 }
 
-test("a search doesn't count the lines whose text it can't read, and its first line names their program", async () => {
-  const login = (age) => [age, 'sshd-session', 6, 'Accepted publickey for root from 192.0.2.7 port 5022 ssh2'];
-  const lab = labThatLogged([4 * HOUR, 'kernel', 6, 'vmbr0: port 2 entered forwarding state'], login(3 * HOUR), login(HOUR));
-  const headline = headlineOf((await lab.ask('get_incident_timeline', { grep: 'Accepted' })).text);
-  expect(headline).toMatch(/^Found 0 of 1 journal line .* Not searched: 2 lines of sshd-session/);
-});
+test.each([{}, { service: 'sshd' }])(
+  "a search with %j doesn't count the lines that it can't read, and names their program",
+  async (args) => {
+    const login = (age) => [age, 'sshd-session', 6, 'Accepted publickey for root from 192.0.2.7 port 5022 ssh2'];
+    const lab = labThatLogged([4 * HOUR, 'kernel', 6, 'vmbr0: port 2 entered forwarding state'], login(3 * HOUR), login(HOUR));
+    const headline = headlineOf((await lab.ask('get_incident_timeline', { grep: 'Accepted', ...args })).text);
+    expect(headline).toMatch(/^Found 0 of 1 journal line .* Not searched: 2 lines of sshd-session/);
+  },
+);
 
 const KILL = [
   [5 * HOUR, 'kernel', 6, 'oom-kill:constraint=CONSTRAINT_MEMCG,oom_memcg=/lxc/101,task_memcg=/lxc/101/ns,task=db,pid=41'],

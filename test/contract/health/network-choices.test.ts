@@ -205,6 +205,16 @@ test.each<[string, string, GivenFacts, string | undefined]>([
     { ...datacenter({ enable: 1 }, port('445')), ...RENTED, ...ownFirewall({ nftables: 1 }) },
     undefined,
   ],
+  [
+    'F08',
+    'SMB, which only one of two nodes rejects',
+    {
+      ...datacenter({ enable: 1 }, port('445')),
+      networks: new Map(['n1', 'n2'].map((node) => [node, RENTED.networks.get('n1')])),
+      nodeFirewalls: new Map([0, 1].map((nftables) => [`n${nftables + 1}`, { options: { nftables }, rules: [] }])),
+    },
+    'warning',
+  ],
   ['F08', 'global IPv6 behind a router', { ...datacenter({ enable: 1 }, port('22')), ...WITH_IPV6 }, 'info'],
   [
     'Q12',
