@@ -67,6 +67,7 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
         note: "If the token can't list backups, the tool reads task logs.",
         calls: one('check_backup_coverage'),
       },
+      { ask: 'Did every VM get its backup each night last month?', calls: one('check_backup_coverage', { since: '30d' }) },
       {
         ask: 'What do the backup jobs cover?',
         calls: one('list_backup_jobs'),
@@ -79,6 +80,7 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
         ask: 'What is on a storage?',
         calls: one('list_storage_content', { storage: 'local', node: 'pve1' }),
       },
+      { ask: 'What can I delete to win space?', calls: one('list_storage_content', { unused: true }) },
       { ask: 'Are the disks healthy?', calls: one('list_node_disks', { node: 'pve1' }) },
     ],
     'What happened': [
@@ -115,6 +117,7 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
         calls: one('get_firewall_rules', { name: 'web-01', sections: ['rules', 'groups'] }),
       },
       { ask: 'Who is allowed to do what?', calls: one('review_access') },
+      { ask: 'Has anyone tried to break in?', calls: one('review_access', { list: 'logins' }) },
       { ask: 'What can my token see, and which privileges is it missing?', calls: one('check_token_access') },
     ],
     'High availability, Ceph, hardware, maintenance': [

@@ -28,7 +28,7 @@ describe('check_capacity', () => {
     const pve1 = world.nodes.find((n) => n.node === 'pve1');
     const share = active.reduce((sum, g) => sum + g.maxmem, 0) / (pve1?.maxmem ?? 1);
     expect(Number(row?.['active_guests'])).toBe(active.length);
-    expect(Number.parseFloat(row?.['mem_allocated'] ?? '')).toBeCloseTo(share * 100, 0);
+    expect(Number.parseFloat(row?.['mem_assigned_to_running'] ?? '')).toBeCloseTo(share * 100, 0);
     expect(Number(recordOf(text, 'cluster')['cpus'])).toBe(
       world.nodes.filter((n) => n.online).reduce((sum, n) => sum + n.maxcpu, 0),
     );

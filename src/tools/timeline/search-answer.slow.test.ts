@@ -227,7 +227,7 @@ describe('what may not be shown', () => {
   test("a program that isn't quoted gives its count and times, and the owner's command", async () => {
     give([600, 300].map((time) => [time, 'sshd[7]: Accepted publickey for root']));
     const text = await ask({ grep: 'ssh accepted' });
-    expect(text).toMatch(/^Found 0 of 2 /);
+    expect(text).toMatch(/^Found 0 of 0 .* Not searched: 2 lines of sshd/);
     expect(rowsOf(text)).toEqual([`sshd: 2 lines, not quoted (first at ${ago(600)})`]);
     expect(linesOf(text, 'Next')).toEqual([
       expect.stringContaining(`journalctl --identifier=sshd --since=@${Math.floor(h.demo.now() / 1000) - 600} `),
@@ -254,9 +254,8 @@ test("no match names what wasn't searched: programs, and a node that is down", a
   give([[60, 'myapp[7]: needle']]);
   give([[60, 'kernel: hay']], 'pve2');
   const text = await ask({ grep: "needle'", node: undefined });
-  expect(text).toMatch(/Found 0 of 2 .* on pve1, pve2 .*not all of the journal was searched/);
+  expect(text).toMatch(/Found 0 of 1 .* on pve1, pve2 .*not all of the journal was searched.* 1 line of myapp/);
   expect(linesOf(text, 'Problem')).toEqual([expect.stringMatching(/^pve3/)]);
-  expect(linesOf(text, 'Note')).toContainEqual(expect.stringMatching(/: myapp\.$/));
   expect(linesOf(text, 'Next')).toEqual([expect.stringContaining(String.raw`| grep -iFe 'needle'\'''`)]);
 });
 

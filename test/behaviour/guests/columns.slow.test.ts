@@ -175,7 +175,7 @@ describe('limits', () => {
 
 test('a total size is blank if a disk has no size', async () => {
   const sizeWith = async (config: object) =>
-    tableOf((await smallCluster(0, undefined, config)({ fields: ['vmid', 'disk_size'] })).text)[0]?.['disk_size'] ?? '';
+    tableOf((await smallCluster(0, undefined, config)({ fields: ['vmid', 'disk_size'] })).text)[0]?.['configured_size'] ?? '';
   expect([await sizeWith({}), await sizeWith({ scsi2: '/dev/sdb' })]).toEqual(['3 GiB', '']);
 });
 

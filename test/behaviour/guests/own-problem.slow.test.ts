@@ -38,7 +38,7 @@ test('a storage that has halted its guest leads', async () => {
 
 test('a healthy guest hears so, and needs no next step', async () => {
   const lines = await linesOf('get_guest', { vmid: 103 }, shed);
-  expect(lines[0]).toBe('pihole (CT 103) on pve is running. No problems found.');
+  expect(lines[0]).toBe("pihole (CT 103) on pve is running. No problems found in a quick check, which skips its node's disks.");
   expect(lines.filter((line) => line.startsWith('Next:'))).toEqual([]);
 });
 

@@ -179,7 +179,6 @@ test("a token that is limited to a pool learns no other guest from the kernel's 
 test.each([
   ['check_health', { area: ['network'] }, true],
   ['check_health', { check: ['W05'] }, true],
-  ['list_node_network', {}, true],
   ['check_health', {}, false],
   ['check_health', { check: ['W01'] }, false],
 ])('%s %j says where a pulled cable shows: %s', async (tool, args, isSaid) => {

@@ -87,7 +87,7 @@ describe('list_recent_tasks and get_task', () => {
     const expected = all().filter(
       (t) => t.status !== undefined && t.status !== 'OK' && !/^WARNINGS: \d+$/.test(t.status) && t.status !== 'unexpected status',
     );
-    const times = failed.map((r) => Number(r['times'] || 1));
+    const times = failed.map((r) => Number(r['in_a_row'] || 1));
     expect(times.reduce((sum, count) => sum + count, 0)).toBe(expected.length);
     expect((await rowsFor({ state: 'warning' })).every((r) => /^WARNINGS: \d+$/.test(r['status'] ?? ''))).toBe(true);
     expect((await rowsFor({ state: 'running' })).length).toBe(2);
@@ -98,7 +98,7 @@ describe('list_recent_tasks and get_task', () => {
     const failed = await rowsFor({ state: 'failed', node: 'pve2' });
     expect(failed.find((r) => r['status'] === 'job errors')).toMatchObject({
       why: '122 dc01: not running after guest-agent freeze, job aborted',
-      times: String(nights.length),
+      in_a_row: String(nights.length),
       since: expect.stringContaining(new Date(Math.min(...nights.map((t) => t.starttime)) * 1_000).toISOString().slice(0, 16)),
     });
     const noon = await openHarness({ frozenClock: true });

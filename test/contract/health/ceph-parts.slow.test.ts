@@ -185,7 +185,7 @@ describe('room is limited by the fullest OSD', () => {
 
   test("a note says when an OSD's data would barely fit on its neighbours", async () => {
     const notes = async (cluster: CephCluster) =>
-      (await askCeph(cluster, 'get_ceph_status')).answer['notes'].filter((note) => !note.includes('every copy'));
+      ((await askCeph(cluster, 'get_ceph_status')).answer['notes'] ?? []).filter((note) => !note.includes('every copy'));
     expect(await notes({})).toEqual([]);
     expect(await notes({ osds: { 0: filled(35), 1: filled(49) } })).toEqual([expect.stringContaining('84%')]);
   });
