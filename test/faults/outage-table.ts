@@ -78,7 +78,8 @@ export const TABLE: readonly Row[] = [
       // Any node has the history, but only pve2 has the tasks that could explain it.
       [...HISTORY, /^pve2 is not responding\. .*\n.*Metrics for guest 124 \(ci-node\) on pve2/],
       [...GUESTS, ALL_GUESTS],
-      [...SHARED, /^Found \d+ backups/],
+      // Its guests may use the storage's ISO image.
+      [...SHARED, /^pve2 is not responding\. Found \d+ backups/],
     ],
   },
   {

@@ -19,7 +19,7 @@ test('one call gives the settings of all guests', async () => {
     ip: "unknown (this token can't ask agents)",
     clone_of: "unknown (lvmthin doesn't show it)",
     startup: 'order=3',
-    disk_size: '120 GiB',
+    configured_size: '120 GiB',
   });
 });
 

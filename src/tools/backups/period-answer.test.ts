@@ -31,8 +31,9 @@ test('the first line gives the share that succeeded, and the worst guest', async
   world.nights(2);
   const { summary, guests, coverage } = await ask();
   expect(summary).toContain(
-    'For 5 guests, 22 of 24 backups succeeded (91.6%). The longest gap without a good backup is 5.4 d, for 102 (g102). 2 of 5 guests went over 1.5 d',
+    'For 5 guests, 22 of 24 backups succeeded (91.6%). The longest gap without a good backup is 5.4 d, for 102 (g102).',
   );
+  expect(summary).toContain('102 had no good backup. 2 of 5 guests went over 1.5 d');
   expect(guests.slice(0, 2)).toMatchObject([
     { vmid: 102, runs: 0, failed_runs: 0, longest_gap_s: 5 * DAY + 9 * HOUR },
     { vmid: 100, runs: 6, failed_runs: 2, longest_gap_s: 3 * DAY },
@@ -200,4 +201,27 @@ test('state= takes a list', async () => {
   expect(summary).toContain(
     '100 has an overdue backup; 102 has no enabled backup job; found no guest with a backup that is in doubt',
   );
+});
+
+test("a night that is missed at the period's edge gets no all-clear", async () => {
+  world.remove(world.guest(102));
+  world.nights();
+  failFor(100, 1);
+  world.nights(2);
+  const since = iso(start + 2 * DAY);
+  const { summary } = await ask({ since });
+  expect(summary).toMatch(/fewest good backups in these [\d.]+ d are 2, for 100/);
+  expect(summary).not.toContain('went over');
+  expect((await ask({ since, until: iso(start + 3 * DAY) })).summary).toContain('100 had no good backup');
+});
+
+test("without any task's log or list, the answer doesn't say that no backup ran", async () => {
+  world.nights(2);
+  world.hide({ node: 'n2' });
+  expect((await ask({ vmid: 104 })).summary).toMatch(/^Can't tell/);
+});
+
+test('a period that ends in the future has no gap there', async () => {
+  world.nights(2);
+  expect(await rowOf(100, { until: iso(world.now + 9 * DAY) })).toMatchObject({ longest_gap_s: DAY });
 });

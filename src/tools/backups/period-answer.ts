@@ -10,7 +10,13 @@ import { unreadGaps } from '../../api/make-gaps.ts';
 import { type Gaps, mergeGaps } from '../../api/reading.ts';
 import { type BackupHistory, lacksWholeLog } from '../../models/backups/history/history.ts';
 import { findLastRemoval } from '../../models/backups/history/lineage.ts';
-import { type GuestPeriod, isGapKnown, readPeriodBackups, tasksBeginAt } from '../../models/backups/history/read-period.ts';
+import {
+  type GuestPeriod,
+  isGapKnown,
+  isGoodBackup,
+  readPeriodBackups,
+  tasksBeginAt,
+} from '../../models/backups/history/read-period.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import { type Guest, type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
@@ -116,11 +122,38 @@ function summarise(guests: readonly GuestPeriod[], question: PeriodQuestion, nou
   ]);
   const lateCount = late === mayBeLate ? thousands(late) : `Between ${thousands(late)} and ${thousands(mayBeLate)}`;
   const subline = sentences([
-    guests.length > 1 && `${lateCount} of ${subject} went over ${formatDuration(maxAge)} without a good backup`,
+    guests.length > 1 && describeFewest(guests, period),
+    // Where the period cuts a gap short, a night may be missing all the same. So a count of 0 would prove nothing.
+    guests.length > 1 && mayBeLate > 0 && `${lateCount} of ${subject} went over ${formatDuration(maxAge)} without a good backup`,
     `The period is ${isoMinute(period.from)} to ${isoMinute(period.to)}`,
     newer > 0 && `The counts leave out ${counted(newer, 'guest')} created since`,
   ]);
-  return { headline, subline, priority: priorityOf({ warning: [late, results.length - good + stopped] }) };
+  return {
+    headline,
+    subline,
+    priority: priorityOf({ warning: [late, listUnsaved(guests).length, results.length - good + stopped] }),
+  };
+}
+
+/** Names the guests without a good backup or, if all have one, the one with the fewest. Both need all of a guest's runs. */
+function describeFewest(guests: readonly GuestPeriod[], period: Period): Sentence {
+  const unsaved = listUnsaved(guests);
+  if (unsaved.length > 0) return `${vmidsText(unsaved)} had no good backup`;
+  const comparable = guests.filter((tally) => !hasUnseenRuns(tally) && tally.created === undefined);
+  const [fewest] = comparable.toSorted((a, b) => countGood(a) - countGood(b) || a.guest.vmid - b.guest.vmid);
+  const known = comparable.length < guests.length ? ' known' : '';
+  const span = formatDuration(lengthOf(period));
+  return (
+    fewest && `The fewest${known} good backups in these ${span} are ${countGood(fewest)}, for ${labelInSentence(fewest.guest)}`
+  );
+}
+
+function listUnsaved(guests: readonly GuestPeriod[]): readonly Guest[] {
+  return guests.filter((tally) => !hasUnseenRuns(tally) && countGood(tally) === 0).map(({ guest }) => guest);
+}
+
+function countGood({ results }: GuestPeriod): number {
+  return results.filter(isGoodBackup).length;
 }
 
 function hasUnseenRuns({ unlistedNodes, unclearRuns }: GuestPeriod): boolean {

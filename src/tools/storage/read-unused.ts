@@ -7,8 +7,9 @@ import { attemptReading } from '../../api/attempt.ts';
 import { unreadGaps } from '../../api/make-gaps.ts';
 import { coverageOf, mergeGaps, withGaps } from '../../api/reading.ts';
 import { otherClustersOf } from '../../models/backups/servers/read-claims.ts';
-import { createLocator, createPlacer, isOrphan, type VolumeUse } from '../../models/placement/volume-use.ts';
+import { createLocator, createPlacer, isFile, isOrphan, type VolumeUse } from '../../models/placement/volume-use.ts';
 import { type Call, withCache } from '../../pve/api/call.ts';
+import { storageOf } from '../../pve/guests/guest-disks.ts';
 import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { guestCoverage, offlineGaps } from '../../pve/inventory/inventory-gaps.ts';
 import { readInventory } from '../../pve/inventory/read-inventory.ts';
@@ -118,17 +119,22 @@ async function readVerdicts(call: Call, { volumes: listed, unlisted, isLaterPage
   );
   const useOf = judgeBy(read.data);
   const mayBeRestoring = inventory.guests.some(({ lock }) => lock === 'create');
+  const mayBeOnlyCopy = createOnlyCopyTest(volumes, definitions);
   const verdicts = volumes.map((volume): Verdict => {
     const use: VolumeUse = volume.backup ? { kind: 'unknown' } : useOf(volume);
     const owner = owners.data(volume);
-    return { volume, use, owner, state: volume.backup ? stateOfBackup(owner, mayBeRestoring) : stateOfUse(use, read.data) };
+    const state = volume.backup ? stateOfBackup(owner, mayBeRestoring) : stateOfUse(use, read.data);
+    return { volume, use, owner, state: state === 'unused' && mayBeOnlyCopy(volume, use) ? 'unknown' : state };
   });
-  const hasUnknown = verdicts.some(({ state }) => state === 'unknown');
+  // An offline node's guests can't reach a guest's unused disk on another node's local storage.
+  const mayMissUsers = verdicts.some(
+    ({ state, volume, use }) => state === 'unknown' && (volume.node === undefined || isFile(volume) || use.kind !== 'detached'),
+  );
   const gaps = mergeGaps({ ...scan, omissions: [] }, { ...read, omissions: [] }, judging, owners, guestGaps);
   return withGaps(
     { verdicts, guests: read.data, isLarge, lateCount: scan.lateCount + read.lateCount },
     gaps,
-    offlineGaps(inventory, hasUnknown ? undefined : new Set()),
+    offlineGaps(inventory, mayMissUsers ? undefined : new Set()),
   );
 }
 
@@ -138,6 +144,19 @@ function stateOfUse(use: VolumeUse, read: ReadGuests): Verdict['state'] {
   // If its guest's node is down, this copy may be the only one that is left.
   if (use.kind === 'left-behind' && !read.has(use.by.vmid)) return 'unknown';
   return isOrphan(use) || use.kind === 'unnamed' ? 'unused' : 'needed';
+}
+
+/**
+ * Returns a test for a local disk that a guest on another node names. It is a leftover only if that node has a copy of its own.
+ * A directory or a volume group can be shared without being marked so, and then both nodes list the very same disk.
+ */
+function createOnlyCopyTest(volumes: readonly PlacedVolume[], definitions: readonly StorageDefinition[]) {
+  const neverShared = definitions.filter(({ plugin }) => plugin === 'zfspool' || plugin === 'lvmthin');
+  const places = new Set(volumes.map(({ node, volid }) => `${node} ${volid}`));
+  return ({ volid, content }: PlacedVolume, { namedOn }: VolumeUse): boolean => {
+    if (namedOn === undefined || isFile({ content })) return false;
+    return !places.has(`${namedOn} ${volid}`) || !neverShared.some(({ storage }) => storage === storageOf(volid));
+  };
 }
 
 /** @param mayBeRestoring whether a guest is being created, perhaps from this backup */

@@ -70,13 +70,40 @@ test("nor is the hook of a backup job, or of a node's backups; without the jobs,
   expect(await unusedIn(lab)).toMatchObject({ listed: [], apart: 2 });
 });
 
-test("a replica isn't listed; a leftover copy is, and says that its guest names the same id", async () => {
+test("a replica isn't listed; a leftover copy is, if its guest has one of its own", async () => {
   const lab = labWith(['tank:vm-101-disk-0']);
-  expect((await unusedIn(lab)).volumes).toMatchObject([
-    { node: 'pve1', flags: [expect.any(String), expect.stringContaining('pve2')] },
-  ]);
+  expect(await unusedIn(lab)).toMatchObject({ listed: [], apart: 1 });
+  lab.addVolume('tank:vm-101-disk-0', { node: 'pve2' });
+  expect((await unusedIn(lab)).volumes).toMatchObject([{ node: 'pve1' }]);
   lab.responses['/cluster/replication'] = [{ id: '101-0', guest: 101, source: 'pve2', target: 'pve1', type: 'local' }];
   expect(await unusedIn(lab)).toMatchObject({ listed: [], apart: 0 });
+});
+
+test("a running guest's disk isn't listed from the other node, on a share that isn't marked as shared", async () => {
+  const volid = 'local:100/vm-100-disk-0.qcow2';
+  const lab = labWith([], { config: { scsi0: `${volid},size=8G` } });
+  lab.addVolume(volid, { node: undefined });
+  expect(await unusedIn(lab)).toMatchObject({ listed: [], apart: 1 });
+});
+
+test("a guest's unused disk is counted apart while it is locked, and an offline node isn't blamed", async () => {
+  const lab = labWith([DISK], { config: { unused0: DISK, lock: 'backup' } });
+  lab.offlineNodes.push('pve2');
+  expect(await unusedIn(lab, { storage: 'tank', node: 'pve1' })).toMatchObject({ listed: [], apart: 1, problems: [] });
+});
+
+test("a caller who can't see guests' settings gets no disk from a configuration", async () => {
+  const lab = labWith([DISK], { config: { unused0: DISK } });
+  lab.privileges.splice(-2);
+  const { text } = await lab.ask('list_storage_content', { unused: true }, { guestSettings: false });
+  expect(text).not.toContain(DISK);
+});
+
+test("the backups of guests that may be hidden aren't listed", async () => {
+  const lab = labWith([backupOf(205)]);
+  lab.privileges.splice(lab.privileges.indexOf('VM.Audit'), 1);
+  lab.fails = ({ path }) => (path === '/cluster/nextid' ? { status: 500, reason: 'failed' } : undefined);
+  expect(await unusedIn(lab)).toMatchObject({ listed: [], apart: 1 });
 });
 
 test('a share that is also defined as a directory has each volume once, and its users on all nodes', async () => {

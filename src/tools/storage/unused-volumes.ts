@@ -152,6 +152,7 @@ function toUnusedRow({ volume, owner, use }: Verdict, guests: ReadGuests) {
   if (use.kind === 'unnamed') flags.push('no guest names it');
   if (hasDisk === false) flags.push('its guest has no other disk attached');
   if (use.kind === 'detached' && guest?.hasSnapshots === true) flags.push('its guest has snapshots, which may hold it');
-  if (use.namedOn !== undefined) flags.push(`a guest on ${use.namedOn} names the same id, so check that it has its own copy`);
+  if (use.kind === 'unnamed' && use.namedOn !== undefined)
+    flags.push(`a guest on ${use.namedOn} names the same id, so check that it has its own copy`);
   return { ...row, flags: nonEmpty(flags) };
 }

@@ -172,6 +172,15 @@ describe('a deep check of one guest', () => {
     expect(await links('FAILED!', 'PASSED')).toEqual({});
   });
 
+  test.each([{ used: undefined }, { used: 'LVM', osdid: 3 }])(
+    "doesn't suspect a disk with %j of holding a directory",
+    async (use) => {
+      const lab = labWithDisks('PASSED', 'FAILED!', { scsi0: 'hdd:100/vm-100-disk-0.raw,size=8G' });
+      Object.assign(lab.disks[1], use);
+      expect(await linksIn(lab, 'check_health', { deep: true })).toEqual({});
+    },
+  );
+
   test("isn't replaced by the disks that a symptom has had read, since those leave out hard disks", async () => {
     const lab = labWithDisks('PASSED', 'PASSED');
     lab.addTask('qmigrate', 100, HOUR, 'migration aborted');

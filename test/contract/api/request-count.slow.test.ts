@@ -90,7 +90,8 @@ async function costOf(harness: Harness, name: string, args: Readonly<Record<stri
   for (const node of new Set(logs.map(({ path }) => path.split('/')[2])))
     expect(logs.filter(({ path }) => path.split('/')[2] === node).length).toBeLessThanOrEqual(MOST_BACKUP_LOGS);
   const requests = stats.requests - logs.length;
-  if (!GRADE_BY_GUESTS.has(name)) return { requests, configs: 0 };
+  // An auditor can't list a thin pool's volumes, so check_capacity adds up a limited number of configurations.
+  if (!GRADE_BY_GUESTS.has(name) && name !== 'check_capacity') return { requests, configs: 0 };
   return { requests, configs: harness.demo.requests.slice(from).filter(({ path }) => /\/\d+\/config$/.test(path)).length };
 }
 

@@ -87,6 +87,11 @@ export async function readPeriodBackups(
   return withGaps({ history: data.history, guests: tallies }, gaps);
 }
 
+/** A backup is good if it was written whole (it has a `fate`), even if a later step such as pruning failed. */
+export function isGoodBackup({ ok, fate }: GuestRun): boolean {
+  return ok || fate !== undefined;
+}
+
 export function isGapKnown({ certainGap, possibleGap }: GuestPeriod): boolean {
   return lengthOf(certainGap) === lengthOf(possibleGap);
 }
@@ -106,8 +111,7 @@ function spanOf({ start = 0, end = Number.POSITIVE_INFINITY }: Task): Period {
 
 /** Returns undefined if the guest was created after the period. */
 function tallyGuest(history: BackupHistory, guest: Guest, period: Period, knownCreation = 0): GuestPeriod | undefined {
-  // A backup is good if it was written whole (it has a `fate`), even if a later step such as pruning failed.
-  const goodTimes = ownRunsOf(history, guest).flatMap(({ ok, fate, time }) => (ok || fate !== undefined ? time : []));
+  const goodTimes = ownRunsOf(history, guest).flatMap((run) => (isGoodBackup(run) ? run.time : []));
   const clones = listPossibleClones(history, guest);
   const madeBy = (clone: Task): number | undefined => history.records.get(clone.upid)?.cloneVmid;
   const clonedAt = clones.find((clone) => madeBy(clone) === guest.vmid)?.start;
