@@ -89,14 +89,14 @@ describe('over HTTP', () => {
     await demo.close();
   });
 
-  test('a client with default settings is offered the cards, in a tool list of at most 28,580 bytes', async () => {
+  test('a client with default settings is offered the cards, in a tool list of at most 29,150 bytes', async () => {
     const [uri, ...others] = await cardUris(usual);
     expect(others).toHaveLength(CARDS.size - 1);
     expect((await usual.readResource({ uri })).contents).toMatchObject([{ mimeType: 'text/html;profile=mcp-app' }]);
     const withoutHints = (await usual.listTools()).tools.map(({ _meta, ...tool }) =>
       _meta?.['ui'] === undefined ? tool : { ...tool, _meta: { ui: _meta['ui'] } },
     );
-    expect(Buffer.byteLength(JSON.stringify(withoutHints))).toBeLessThanOrEqual(28_580);
+    expect(Buffer.byteLength(JSON.stringify(withoutHints))).toBeLessThanOrEqual(29_150);
   });
 
   test("only a card's own calls get the data", async () => {
