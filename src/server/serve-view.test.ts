@@ -15,3 +15,12 @@ test.each<[string, HarnessOptions]>([
   await harness.close();
   expect(/data-cluster="(.*?)"/.exec(html)?.[1]).toBe(name);
 });
+
+test('the address without its last slash leads to the page', async () => {
+  const harness = await openHarness({ guests: 1 });
+  const view = await serveView(harness.runtime, 0);
+  const { status, url } = await fetch(view.url.slice(0, -1));
+  await view.close();
+  await harness.close();
+  expect([status, url]).toEqual([200, view.url]);
+});

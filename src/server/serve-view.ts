@@ -102,11 +102,10 @@ export async function serveView(runtime: Runtime, port: number): Promise<ViewSer
     if (isForeign || checkRepeated(request) !== undefined) return send(response, 403, 'text/plain', 'forbidden\n');
     if (method === 'GET' && oneTimePath !== undefined && url === `/${oneTimePath}`) {
       oneTimePath = undefined;
-      response
-        .writeHead(303, { location: `/${secretPath}/`, 'referrer-policy': 'no-referrer', 'cache-control': 'no-store' })
-        .end();
-      return undefined;
+      return redirect(response, `/${secretPath}/`);
     }
+    // The page's calls go to an address that is relative to its own, so it needs the slash.
+    if (method === 'GET' && url === `/${secretPath}`) return redirect(response, `/${secretPath}/`);
     if (method === 'GET' && url === `/${secretPath}/`)
       return send(response, 200, 'text/html', livePage(await readSubject(runtime)));
     if (method === 'POST' && url === `/${secretPath}/call`) return handleCall(runtime, request, response);
@@ -141,6 +140,10 @@ async function handleCall(runtime: Runtime, request: IncomingMessage, response: 
   response.once('close', () => disconnection.abort());
   const reply = await callForView(runtime, question, { signal: disconnection.signal });
   return send(response, 200, 'application/json', JSON.stringify(reply));
+}
+
+function redirect(response: ServerResponse, location: string): void {
+  response.writeHead(303, { location, 'referrer-policy': 'no-referrer', 'cache-control': 'no-store' }).end();
 }
 
 function send(response: ServerResponse, status: number, type: string, body: string): void {
