@@ -4,8 +4,8 @@ import { thousands } from '../answer/units.ts';
 import { type Freshness, freshnessHeading, freshnessOf } from '../tools/backups/freshness.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { type Alarms, type Level, withLevel, worstLevel } from './alarms.ts';
-import { type Answer, answerOf, emptyMessage, number, type Question, type Reply, type Row, rows, text } from './answers.ts';
-import { byName } from './format.ts';
+import { type Answer, answerOf, emptyMessage, number, type Question, type Reply, type Row, rows, text, time } from './answers.ts';
+import { age, byName } from './format.ts';
 import { part, partOrPlaceholder, route, type ViewContext } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
 
@@ -37,9 +37,27 @@ export function hasNoBackup(row: Row): boolean {
   return freshnessOf(row) === 'none' || text(row, 'today') === 'none';
 }
 
+/** Whether the check found no fresh backup of a guest, and didn't leave that open. A node's figures count these guests. */
+export function lacksFreshBackup(row: Row): boolean {
+  return ['old', 'none', 'no-job'].includes(freshnessOf(row));
+}
+
+/** The columns that say which backup to restore. */
+export const RESTORE_FIELDS = ['last_backup', 'best_copy', 'best_copy_on'];
+
+/**
+ * Names the backup to restore if it isn't the guest's last one: `best to restore: 8 h old, in second/prod on pbs`. That is so
+ * if the last one is in doubt, or if a newer one survives only as a synced copy.
+ */
+export function otherBestCopy(row: Row, now: number): string | undefined {
+  const best = time(row, 'best_copy');
+  if (best === undefined || best === time(row, 'last_backup')) return undefined;
+  return `best to restore: ${age(now - best)} old, in ${text(row, 'best_copy_on')}`;
+}
+
 /** The overview and the list of guests share this question, so that one answer serves both. */
 export function backupStatesQuestion(node?: string): Question {
-  const fields = ['vmid', 'name', 'node', 'state', 'today', 'last_backup', 'excluded', 'source'];
+  const fields = ['vmid', 'name', 'node', 'state', 'today', ...RESTORE_FIELDS, 'excluded', 'source'];
   return { tool: 'check_backup_coverage', args: { fields, node } };
 }
 
@@ -96,7 +114,7 @@ export function backupMap(context: ViewContext, guests: readonly Row[], alarms: 
     const cells = nodeGuests.map((row) => guestCell(context, row, backupLevel(alarms, row)));
     return h('div.node-cells', h('b', node), h('p', cells));
   });
-  return [h('p.legend', legend), h('div', { 'data-map': true }, nodeSections)];
+  return [h('p.legend', legend), h('div', { 'data-map': 1 }, nodeSections)];
 }
 
 /** Returns each backup state that occurs with its guests, from best to worst. */
@@ -132,8 +150,7 @@ function nodeBlock(context: ViewContext, node: string, guests: readonly Row[], a
       h('path', { class: classes, d: group.map(squarePath).join('') }),
     ),
   );
-  const withoutFreshBackup = squares.filter(({ kind }) => kind === 'old' || kind === 'none' || kind === 'no-job').length;
-  const badge = areAllUnknown ? '?' : withoutFreshBackup;
+  const badge = areAllUnknown ? '?' : guests.filter(lacksFreshBackup).length;
   const label = [drawing, node, ' ', badge !== 0 && h('b', badge)];
   return context.live ? h('a.node-block', { href: `#${route('backups', node)}` }, label) : h('span.node-block', label);
 }

@@ -1,7 +1,7 @@
 import { formatDuration } from '../answer/units.ts';
 import { createAlarmLookup } from './alarms.ts';
 import { type Answer, type Row, record, rows, text, texts, time } from './answers.ts';
-import { backupHeading, backupMap, groupByKind } from './backup-map.ts';
+import { backupHeading, backupMap, groupByKind, otherBestCopy } from './backup-map.ts';
 import { orphansPart } from './backups-view.ts';
 import { muted } from './elements.ts';
 import { count, plainWords } from './format.ts';
@@ -44,6 +44,7 @@ function guestLine(context: ViewContext, row: Row, now: number): Child {
   const facts = [
     plainWords(text(row, 'state') ?? ''),
     lastBackup !== undefined && `${formatDuration(now - lastBackup)} old, on ${text(row, 'backup_storage')}`,
+    otherBestCopy(row, now),
     ...texts(row, 'issues'),
   ];
   return h('p.text-row', h('b', guestLink(context, row)), ' ', muted(facts.filter(Boolean).join(' · ')));

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
-import { columns, drawnAt, visible } from '../../test/support/drawn.ts';
+import { columns, drawnAt, LIVE_PAGE, visible } from '../../test/support/drawn.ts';
 import { type Child, toHtml, toText } from './tree.ts';
+import { viewAt } from './views.ts';
 
 test.each([
   ['covered', 'bb', []],
@@ -44,4 +45,21 @@ test("says what wasn't checked, and leaves out the answer's other notes", () => 
   const notes = ['Storage nas is full.', 'Not checked: disks on passed-through devices.'];
   const text = toText(drawnAt('backups', { Backups: { guests: columns({ ...FRESH, vmid: 100 }), notes } }));
   expect(notes.map((note) => text.includes(note))).toEqual([false, true]);
+});
+
+test("a job's next run is right while the backups are still loading", () => {
+  const jobs = columns({ id: 'nightly', state: 'enabled', next_run: '2026-12-25T11:00:00Z' });
+  const drawn = viewAt('backups').draw(LIVE_PAGE, { Jobs: { answer: { as_of: '2026-12-25T08:00:00Z', jobs } } });
+  expect(toText(visible(drawn, 'td').at(-1))).toBe('in 3 h');
+});
+
+test('each day tells its date in UTC and what happened, and today gives the reason', () => {
+  const guest = { ...FRESH, vmid: 100, days: '?bfo', days_verified: '-v--', days_copies: '0200', reason: 'job failed' };
+  const drawn = drawnAt('backups', { Backups: { as_of: '2027-01-02T23:59:00Z', guests: columns(guest) } });
+  expect(visible(drawn, 'i').flatMap(({ attributes }) => attributes['aria-label'] ?? [])).toEqual([
+    '30 Dec: not known',
+    '31 Dec: backed up that day, verified, in two places',
+    '1 Jan: earlier one still fresh',
+    '2 Jan: too old; job failed',
+  ]);
 });

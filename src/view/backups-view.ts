@@ -3,7 +3,6 @@
 import { LABELS } from '../answer/text-lines.ts';
 import { formatDuration, thousands } from '../answer/units.ts';
 import { groupBy } from '../util/collections/group-by.ts';
-import { DAY } from '../util/time/durations.ts';
 import { capitalise } from '../util/words/capitalise.ts';
 import { type Alarms, createAlarmLookup, type Level, withLevel, worstLevel } from './alarms.ts';
 import {
@@ -20,7 +19,17 @@ import {
   time,
 } from './answers.ts';
 import { type BackupGroup, groupWorstFirst } from './backup-groups.ts';
-import { backupHeading, backupLevel, backupMap, hasTooManyToLabel, isByLogs } from './backup-map.ts';
+import {
+  backupHeading,
+  backupLevel,
+  backupMap,
+  hasTooManyToLabel,
+  isByLogs,
+  lacksFreshBackup,
+  otherBestCopy,
+  RESTORE_FIELDS,
+} from './backup-map.ts';
+import { countDays, dayCell, dayStrip, drawLegend, lastDays } from './day-strip.ts';
 import { foldedUnder, footnote, muted, mutedLine } from './elements.ts';
 import { age, count } from './format.ts';
 import { drawHeader, withoutHealthAnswer } from './header.ts';
@@ -37,10 +46,10 @@ const MAX_PER_GROUP = 300;
 const MAX_UNFOLDED_JOBS = 12;
 const MAX_UNFOLDED_ORPHANS = 8;
 
-/** The columns that `dayCells` and `sourceNote` draw. */
+/** The columns that `dayStrip` and `sourceNote` draw. */
 export const DAY_FIELDS = ['state', 'days', 'days_verified', 'days_copies', 'source'];
 
-const fields = ['vmid', 'name', 'node', 'today', ...DAY_FIELDS, 'reason', 'last_backup', 'excluded', 'second_copy'];
+const fields = ['vmid', 'name', 'node', 'today', ...DAY_FIELDS, 'reason', ...RESTORE_FIELDS, 'excluded', 'second_copy'];
 
 export function backupQuestions(node: string | undefined): Readonly<Record<string, Question>> {
   return {
@@ -81,7 +90,7 @@ export function backupsBody(context: ViewContext, replies: Replies): Element {
     answer === undefined
       ? placeholderPart(context, 'Guests', replies['Backups'])
       : h('div', days, sourceNote(guests), notChecked),
-    h('aside', jobsPart(context, replies['Jobs'], now), orphansPart(context, answer)),
+    h('aside', jobsPart(context, replies['Jobs']), orphansPart(context, answer)),
   );
 }
 
@@ -89,45 +98,8 @@ export function sourceNote(guests: readonly Row[]): Child {
   return guests.some(isByLogs) && footnote('Task logs show that a backup was made, not that it still exists.');
 }
 
-/** The `days` column has a character per day, oldest first. This maps each character to a CSS class. */
-const DAY_CLASSES: Readonly<Record<string, string>> = { b: 'backed-up', f: 'still-fresh', o: 'old', n: 'none', '?': 'unseen' };
-
-/** Each CSS class of a day's cell, with its explanation. */
-const LEGEND = [
-  ['backed-up', 'backed up that day'],
-  ['still-fresh', 'earlier one still fresh'],
-  ['old', 'too old'],
-  ['none', 'none found'],
-  ['unseen', 'not known'],
-] as const;
-
-/** Like `LEGEND`, for the symbols that need data from a backup server. */
-const SERVER_LEGEND = [
-  ['backed-up.verified', 'verified'],
-  ['damaged', 'failed verification'],
-  ['backed-up.second-copy', 'in two places'],
-] as const;
-
-/** Maps the characters of the `days_verified` column, `v` for verified and `x` for failed, to CSS classes. */
-const VERIFICATION_CLASSES: Readonly<Record<string, string>> = { v: '.verified', x: '.damaged' };
-
-/** For the legend's entries that can be red or amber: how to find the guests that have such a day. */
-const COLUMN_AND_LETTER_BY_CLASS: Readonly<Record<string, readonly string[]>> = {
-  old: ['days', 'o'],
-  none: ['days', 'number'],
-  damaged: ['days_verified', 'x'],
-};
-
-/** Returns the day of the month for each of the last days, oldest first. */
 function dateLabels(now: number, dayCount: number): readonly Element[] {
-  return Array.from({ length: dayCount }, (_, index) => {
-    const daysAgo = dayCount - 1 - index;
-    return h('i', new Date((now - daysAgo * DAY) * 1000).getUTCDate());
-  });
-}
-
-function countDays(guests: readonly Row[]): number {
-  return text(guests[0] ?? {}, 'days')?.length ?? 0;
+  return lastDays(now, dayCount).map(([day]) => h('i', day));
 }
 
 function historyByGuest(context: ViewContext, guests: readonly Row[], alarms: Alarms, now: number): Child {
@@ -162,7 +134,8 @@ function calendar(
   now: number,
   range: readonly [start?: number, end?: number] = [],
 ): Element {
-  const dates = h('span.day-strip.dates', ARIA_HIDDEN, dateLabels(now, countDays(groups[0]?.guests ?? [])));
+  const dayCount = countDays(groups[0]?.guests ?? []);
+  const dates = h('span.day-strip.dates', ARIA_HIDDEN, dateLabels(now, dayCount));
   const headings = h('tr.muted', h('td', 'Guest'), h('td', dates), h('td.number', 'Age'), h('td.from-medium', 'Why'));
   const sections = groups.map(({ words, guests }) => {
     const shown = guests.slice(...range);
@@ -173,56 +146,18 @@ function calendar(
       shown.map((row) => guestLine(context, row, backupLevel(alarms, row), now)),
     ];
   });
-  return h('table.table.calendar.by-guest', headings, sections);
-}
-
-/** Each entry's sample takes the worst colour among the guests that have such a day. */
-function drawLegend(guests: readonly Row[], alarms: Alarms): Element {
-  const drawEntry = ([cssClass, words]: readonly [string, string]): Element => {
-    const [column = '', letter = ''] = COLUMN_AND_LETTER_BY_CLASS[cssClass] ?? [];
-    const levels = guests.filter((row) => text(row, column)?.includes(letter)).map((row) => backupLevel(alarms, row));
-    return h('span', h(withLevel(`i.swatch.${cssClass}`, worstLevel(levels))), words);
-  };
-  const hasServerData = guests.some((row) => text(row, 'days_verified') !== undefined);
-  const incompleteLevels = guests.filter((row) => text(row, 'state') === 'incomplete').map((row) => backupLevel(alarms, row));
-  const hasGreyBars = guests.some((row) => /[on]/.test(text(row, 'days') ?? '') && backupLevel(alarms, row) === undefined);
-  return h(
-    'p.legend',
-    LEGEND.map(drawEntry),
-    incompleteLevels.length > 0 &&
-      h('span', h(withLevel('i.swatch.backed-up.incomplete', worstLevel(incompleteLevels))), 'volumes left out'),
-    hasServerData && SERVER_LEGEND.map(drawEntry),
-    hasGreyBars && h('span.muted', 'grey bars raise no alarm'),
-    h('span.muted', 'days in UTC'),
-  );
-}
-
-/**
- * Draws one cell per day of a guest's backup history. Hidden from screen readers, because the adjacent text gives the same
- * information.
- */
-export function dayCells(row: Row, level: Level): Element {
-  const hasExcludedVolumes = text(row, 'state') === 'incomplete';
-  const verified = text(row, 'days_verified') ?? '';
-  const copies = text(row, 'days_copies') ?? '';
-  const cells = [...(text(row, 'days') ?? '')].map((day, index) => {
-    const cssClass = DAY_CLASSES[day] ?? 'unseen';
-    const partial = hasExcludedVolumes && cssClass === 'backed-up' ? '.incomplete' : '';
-    const verification = VERIFICATION_CLASSES[verified.charAt(index)] ?? '';
-    const secondCopy = Number(copies.charAt(index)) > 1 ? '.second-copy' : '';
-    return h(`i.${cssClass}${partial}${verification}${secondCopy}`);
-  });
-  return h(withLevel('span.day-strip', level), ARIA_HIDDEN, cells);
+  return h('table.table.calendar.by-guest', { 'data-map': dayCount }, headings, sections);
 }
 
 function guestLine(context: ViewContext, row: Row, level: Level, now: number): Element {
   const lastBackup = time(row, 'last_backup');
+  const reason = text(row, 'reason') ?? (text(row, 'second_copy') === 'no' && 'no second copy');
   return h(
     'tr',
     h('th', guestLink(context, row)),
-    h('td', dayCells(row, level)),
+    h('td', dayStrip(row, level, now)),
     h('td.number', lastBackup === undefined ? '–' : age(now - lastBackup)),
-    h('td.reason.muted', text(row, 'reason') ?? (text(row, 'second_copy') === 'no' && 'no second copy')),
+    h('td.reason.muted', [reason, otherBestCopy(row, now)].filter(Boolean).join('; ') || undefined),
   );
 }
 
@@ -238,48 +173,56 @@ function historyByNode(context: ViewContext, guests: readonly Row[], alarms: Ala
   const shown = worstFirst.filter(({ total }) => total > 0).slice(0, MAX_NODES);
 
   const dates = h('span.day-strip.dates.with-counts', ARIA_HIDDEN, dateLabels(now, dayCount));
-  const headings = h('tr.muted', h('td', 'Without a fresh backup'), h('td', dates), h('td.number', 'Now'));
+  const headings = h('tr.muted', h('td', 'No fresh backup found'), h('td', dates), h('td.number', 'Now'));
   const nodeRows = shown.map(({ node, guests: nodeGuests, days, today }) => {
     const name = link(context, route('backups', node), node, ' ', muted(nodeGuests.length));
     const level = worstLevel(nodeGuests.map((row) => backupLevel(alarms, row)));
-    const cells = days.map((day) => heatCell(day, nodeGuests.length));
+    const cells = lastDays(now, dayCount).map((date, index) => heatCell(date, days[index], nodeGuests.length));
     return h(
       'tr',
       h('th', name),
-      h('td', h(withLevel('span.day-strip.with-counts', level), ARIA_HIDDEN, cells)),
+      h('td', h(withLevel('span.day-strip.with-counts', level), cells)),
       h('td.number', thousands(today)),
     );
   });
   const leftOut = histories.length - shown.length;
   const leftOutNote = leftOut > 0 ? ` ${count(leftOut, 'more node')} not shown.` : '';
   return [
-    h('table.table.calendar.by-node', headings, nodeRows),
+    h('table.table.calendar.by-node', { 'data-map': dayCount }, headings, nodeRows),
     mutedLine(`Days are in UTC. The darker a cell, the more of the node's guests have no fresh backup.${leftOutNote}`),
   ];
 }
 
 /** Returns undefined instead of 0 if any guest's state is unknown for that day, so that the day isn't shown as good. */
 function countWithoutFreshBackup(guests: readonly Row[], dayIndex: number): number | undefined {
-  const letters = guests.map((row) => text(row, 'days')?.[dayIndex]);
-  const oldOrNone = letters.filter((letter) => letter === 'o' || letter === 'n').length;
-  return oldOrNone === 0 && letters.includes('?') ? undefined : oldOrNone;
+  const letterOf = (row: Row): string | undefined => text(row, 'days')?.[dayIndex];
+  const isToday = dayIndex === countDays(guests) - 1;
+  function lacksBackup(row: Row): boolean {
+    // Today, and on the days of a guest whose backups can't all be seen, the verdict counts, as it does in the node's block.
+    const takesVerdict = isToday || (letterOf(row) === '?' && row['today'] === 'unseen');
+    return takesVerdict ? lacksFreshBackup(row) : letterOf(row) === 'o' || letterOf(row) === 'n';
+  }
+  const { length } = guests.filter(lacksBackup);
+  return length === 0 && guests.some((row) => letterOf(row) === '?') ? undefined : length;
 }
 
 /**
  * Draws one day of a node: hatched if unknown, fresh if no guest is affected, and otherwise in one of three shades, by
  * the share of affected guests.
  */
-function heatCell(affected: number | undefined, guestCount: number): Element {
-  if (affected === undefined) return h('i.unseen');
-  if (affected === 0) return h('i.still-fresh');
-  const label = affected > 999 ? `${Math.round(affected / 1000)}k` : affected;
+function heatCell(date: readonly unknown[], affected: number | undefined, guestCount: number): Element {
+  if (affected === undefined) return dayCell('unseen', date, 'not known');
+  const words = `no fresh backup found for ${thousands(affected)} of ${count(guestCount, 'guest')}`;
+  if (affected === 0) return dayCell('still-fresh', date, words);
+  const figure = affected > 999 ? `${Math.round(affected / 1000)}k` : affected;
   const share = affected / guestCount;
-  if (share < 0.05) return h('i.share-low', label);
-  return h(share < 0.15 ? 'i.share-medium' : 'i.share-high', label);
+  if (share < 0.05) return dayCell('share-low', date, words, figure);
+  return dayCell(share < 0.15 ? 'share-medium' : 'share-high', date, words, figure);
 }
 
-function jobsPart(context: ViewContext, reply: Replies[string], now: number): Child {
+function jobsPart(context: ViewContext, reply: Replies[string]): Child {
   return partOrPlaceholder(context, 'Jobs', reply, (answer) => {
+    const now = time(answer, 'as_of') ?? 0;
     const jobs = rows(answer, 'jobs');
     const enabled = jobs.filter((row) => text(row, 'state') === 'enabled').length;
     return part(context, 'Jobs', jobs.length === 0 ? emptyMessage(answer) : `${enabled} of ${jobs.length} enabled`, [

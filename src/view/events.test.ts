@@ -44,8 +44,8 @@ test.each([
 ])('metrics that were asked for with %j mark the time frames %j', (asked, marked) => {
   const drawn = drawnAt('metrics/node/pve1', { Metrics: { asked } });
   expect(
-    visible(drawn, 'b')
-      .filter(({ attributes }) => 'aria-current' in attributes)
+    visible(drawn, 'a')
+      .filter(({ attributes }) => attributes['aria-current'] === 'true')
       .map(toText),
   ).toEqual(marked);
 });

@@ -16,16 +16,18 @@ import {
   texts,
   time,
 } from './answers.ts';
-import { backupLevel, hasNoBackup } from './backup-map.ts';
-import { DAY_FIELDS, dayCells, sourceNote } from './backups-view.ts';
+import { backupLevel, hasNoBackup, otherBestCopy, RESTORE_FIELDS } from './backup-map.ts';
+import { DAY_FIELDS, sourceNote } from './backups-view.ts';
+import { dayStrip, drawLegend } from './day-strip.ts';
 import { footnote, muted, mutedLine } from './elements.ts';
 import { LATELY_SECTIONS } from './events.ts';
-import { guestFindings } from './findings.ts';
 import { count } from './format.ts';
-import { drawHeader } from './header.ts';
+import { guestFindings } from './guest-findings.ts';
+import { drawHeader, withoutHealthAnswer } from './header.ts';
 import { type Frame, guestIncidents, incidentsQuestion } from './incidents-view.ts';
 import { periodOf, seriesPanels } from './metrics-view.ts';
 import { link, part, partOrPlaceholder, placeholderPart, placeholderTitle, route, type ViewContext } from './parts.ts';
+import { HEALTH_QUESTION } from './problems.ts';
 import { table } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
 
@@ -33,9 +35,10 @@ export function guestQuestions(vmid: number, frame: Frame): Readonly<Record<stri
   return {
     Guest: { tool: 'get_guest', args: { vmid } },
     Health: { tool: 'check_health', args: { vmid } },
+    Cluster: HEALTH_QUESTION,
     Backups: {
       tool: 'check_backup_coverage',
-      args: { vmid, fields: ['vmid', 'today', ...DAY_FIELDS, 'reason', 'last_backup', 'excluded'] },
+      args: { vmid, fields: ['vmid', 'today', ...DAY_FIELDS, 'reason', ...RESTORE_FIELDS, 'excluded'] },
     },
     Metrics: { tool: 'get_metrics', args: { vmid, timeframe: frame === 'hour' ? 'hour' : undefined } },
     Incidents: incidentsQuestion(frame, { vmid }),
@@ -45,20 +48,15 @@ export function guestQuestions(vmid: number, frame: Frame): Readonly<Record<stri
 /** Draws the view for one guest, starting with its problems. */
 export function drawGuest(context: ViewContext, replies: Replies, vmid: number, frame: Frame): readonly Element[] {
   const answer = answerOf(replies['Guest']);
-  const health = answerOf(replies['Health']);
-  const alarms = createAlarmLookup(health);
+  const alarms = createAlarmLookup(answerOf(replies['Health']));
   if (answer === undefined)
     return [
-      drawHeader(context, replies, placeholderTitle(replies['Guest'], `guest ${vmid}`)),
+      drawHeader(context, withoutHealthAnswer(replies, 'Cluster'), placeholderTitle(replies['Guest'], `guest ${vmid}`)),
       placeholderPart(context, 'Guest', replies['Guest']),
     ];
   return [
-    drawHeader(context, replies, guestTitle(answer), guestHeaderFacts(answer)),
-    h(
-      'div.wide',
-      health === undefined ? placeholderPart(context, 'Findings', replies['Health']) : guestFindings(context, health, vmid),
-      guestIncidents(context, replies['Incidents'], answer, frame),
-    ),
+    drawHeader(context, withoutHealthAnswer(replies, 'Cluster'), guestTitle(answer), guestHeaderFacts(answer)),
+    h('div.wide', guestFindings(context, replies, vmid), guestIncidents(context, replies['Incidents'], answer, frame)),
     h(
       'div.flowing-columns',
       backupsPart(context, replies['Backups'], alarms),
@@ -126,8 +124,8 @@ function disksPart(context: ViewContext, answer: Answer, alarms: Alarms): Child 
     heading,
     table(
       [
-        ['Disk', (row) => text(row, 'key')],
-        ['Storage', (row) => text(row, 'storage') ?? text(row, 'volume')],
+        ['Disk', (row) => text(row, 'key'), 'unbroken'],
+        ['Storage', (row) => text(row, 'storage') ?? text(row, 'volume'), 'wraps'],
         ['Size', (row) => bytesCell(row, 'size_bytes'), 'number'],
         ['', (row) => row['backup'] === false && h('b', { class: level(row) }, 'excluded'), 'number'],
       ],
@@ -140,26 +138,28 @@ function backupsPart(context: ViewContext, reply: Replies[string], alarms: Alarm
   return partOrPlaceholder(context, 'Backups', reply, (answer) => {
     const [row] = rows(answer, 'guests');
     if (row === undefined) return undefined;
-    const lastBackup = time(row, 'last_backup');
+    const now = time(answer, 'as_of') ?? 0;
+    const [lastBackup, best] = [time(row, 'last_backup'), otherBestCopy(row, now)];
     const noBackupText = hasNoBackup(row) ? 'none found' : 'not known';
-    const age =
-      lastBackup === undefined
-        ? noBackupText
-        : `last usable one ${formatDuration((time(answer, 'as_of') ?? lastBackup) - lastBackup)} old`;
-    const reason = text(row, 'reason');
-    return part(context, 'Backups', `${age}${reason === undefined ? '' : `; ${reason}`}`, [
-      h('p.guest-days', muted('Last 14 days'), dayCells(row, backupLevel(alarms, row))),
+    const last = lastBackup === undefined ? noBackupText : `last usable one ${formatDuration(now - lastBackup)} old`;
+    const lastAndWhy = [last, text(row, 'reason')].filter(Boolean).join('; ');
+    return part(context, 'Backups', best ?? lastAndWhy, [
+      best !== undefined && footnote(`On the cluster's storages: ${lastAndWhy}.`),
+      h('p.guest-days', { 'data-map': 1 }, muted('Last 14 days'), dayStrip(row, backupLevel(alarms, row), now)),
+      drawLegend([row], alarms),
       sourceNote([row]),
     ]);
   });
 }
 
 function loadPart(context: ViewContext, reply: Replies[string], vmid: number): Child {
-  const points = sinceFirstMeasured(rows(answerOf(reply), 'points'));
-  const panels = seriesPanels(answerOf(reply), ['cpu', 'mem'], points);
-  if (panels.length === 0) return undefined;
-  const metricsLink = mutedLine(link(context, route('metrics', 'guest', vmid, 'week'), 'More metrics and longer periods ›'));
-  return part(context, 'Load', `last ${formatDuration(lengthOf(periodOf(points)))}`, [panels, metricsLink]);
+  return partOrPlaceholder(context, 'Load', reply, (answer) => {
+    const points = sinceFirstMeasured(rows(answer, 'points'));
+    const panels = seriesPanels(answer, ['cpu', 'mem'], points);
+    const heading = panels.length === 0 ? 'no measurements to show' : `last ${formatDuration(lengthOf(periodOf(points)))}`;
+    const metricsLink = link(context, route('metrics', 'guest', vmid, 'week'), 'More metrics and longer periods ›');
+    return part(context, 'Load', heading, [panels, mutedLine(metricsLink)]);
+  });
 }
 
 /**
@@ -185,7 +185,9 @@ function pendingPart(context: ViewContext, answer: Answer): Child {
 function networkPart(context: ViewContext, answer: Answer): Child {
   const nics = rows(answer, 'nics');
   const addresses = rows(answer, 'addresses');
-  if (nics.length === 0) return undefined;
+  if (nics.length === 0 && addresses.length === 0) return undefined;
+  // Such as those of a container whose settings are hidden, or of an interface that exists only inside the guest.
+  const withoutNic = addresses.filter((row) => !nics.some((nic) => nic['nic'] === row['nic']));
   const addressLines = (nic: Row) =>
     addresses.filter((row) => text(row, 'nic') === text(nic, 'nic')).flatMap((row) => [text(row, 'address'), h('br')]);
   const firewall = text(record(answer['firewall']), 'state');
@@ -194,13 +196,14 @@ function networkPart(context: ViewContext, answer: Answer): Child {
     table(
       [
         ['', (row) => text(row, 'nic')],
-        ['', (row) => (text(row, 'link') === 'down' ? muted('link down') : addressLines(row))],
+        ['', (row) => (text(row, 'link') === 'down' ? muted('link down') : addressLines(row)), 'wraps'],
         ['', (row) => `${text(row, 'bridge') ?? ''}${vlan(row)}`],
         // A NIC's firewall option alone doesn't prove that it is filtered, so only its absence is shown.
         ['', (row) => row['firewall'] !== true && muted('not filtered')],
       ],
       nics,
     ),
+    withoutNic.map((row) => h('p.text-row', text(row, 'address'), ' ', muted(text(row, 'interface')))),
     firewall !== undefined && footnote(`Firewall: ${firewall}`),
   ]);
 }

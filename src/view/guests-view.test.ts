@@ -81,7 +81,7 @@ test('a guest that is off is muted, unless it has an alarm or may have one', () 
   const Guests = { answer: { guests: columns(...statuses.map((status, index) => ({ vmid: 100 + index, name: 'vm', status }))) } };
   const details = columns({ severity: 'warning', vmids: ['102'] }, { severity: 'info', vmids: ['103'] });
   const mutedGuests = (Health: Reply) =>
-    visible(viewAt('guests').draw(LIVE_PAGE, { Guests, Health }), 'tr')
+    visible(viewAt('guests').draw(LIVE_PAGE, { Guests, Matches: Guests, Health }), 'tr')
       .filter(({ attributes }) => attributes['class'] === 'switched-off')
       .map((row) => toText(visible(row, 'th')));
   expect(mutedGuests({ answer: { details } })).toEqual(['101 vm', '103 vm', '104 vm']);
@@ -100,3 +100,42 @@ test("a guest shows its memory's size, and a running container how full its disk
   expect(columnOf('Boot disk', { Guests: { guests } })).toEqual(['25% of 8 GiB', '32 GiB', '8 GiB']);
   expect(viewAt('guests').questions['Guests']?.args['fields']).toEqual(expect.arrayContaining(['memory', 'boot_disk_used']));
 });
+
+test.each([
+  ['', [100, 101, 102, 103]],
+  ['sort=name', [102, 100, 103, 101]],
+  ['sort=node', [101, 103, 100, 102]],
+  ['sort=state', [100, 103, 102, 101]],
+  ['sort=findings', [103, 101, 102, 100]],
+  ['findings=critical', [103]],
+  ['findings=warning', [101, 103]],
+  ['findings=info&sort=name', [102, 103, 101]],
+  ['findings=odd&sort=constructor', [100, 101, 102, 103]],
+])('the choice "%s" lists %j', (choice, vmids) => {
+  const guests = columns(
+    { vmid: 100, name: 'web2', node: 'pve10', status: 'running' },
+    { vmid: 101, node: 'pve2', status: 'unknown' },
+    { vmid: 102, name: 'DB', node: 'pve10', status: 'stopped' },
+    { vmid: 103, name: 'web10', node: 'pve2', status: 'running' },
+  );
+  const details = columns(
+    { severity: 'info', vmids: ['102', '103'] },
+    { severity: 'warning', vmids: ['101'] },
+    { severity: 'critical', vmids: ['103'] },
+  );
+  const drawn = drawnAt(`guests?${choice}`, { Guests: { guests }, Health: { details } });
+  expect(visible(drawn, 'th').map((cell) => Number.parseInt(toText(cell), 10))).toEqual(vmids);
+});
+
+test.each([undefined, { error: 'no answer' }])(
+  "without the findings, a filter on them doesn't say that no guest matches",
+  (Health) => {
+    const Guests = { answer: { guests: columns({ vmid: 100 }) } };
+    const drawn = viewAt('guests?findings=critical').draw(LIVE_PAGE, { Guests, Matches: Guests, Health });
+    expect(
+      visible(drawn, 'p')
+        .filter(({ attributes }) => attributes['role'] === 'status')
+        .map(toText),
+    ).toEqual(['']);
+  },
+);

@@ -1,7 +1,7 @@
 /** The list of guests, and the busiest of them on the overview. */
 
 import { formatBytes, thousands } from '../answer/units.ts';
-import { rankOf } from '../findings/severity.ts';
+import { rankOf, SEVERITIES } from '../findings/severity.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { type Alarms, createAlarmLookup } from './alarms.ts';
 import {
@@ -18,29 +18,28 @@ import {
   texts,
   time,
 } from './answers.ts';
-import { backupLevel, backupStatesQuestion, hasNoBackup } from './backup-map.ts';
+import { backupLevel, backupStatesQuestion, hasNoBackup, otherBestCopy } from './backup-map.ts';
 import { muted, mutedLine } from './elements.ts';
 import { severityMark } from './findings.ts';
-import { age, byName, trueFirst } from './format.ts';
+import { age, count, trueFirst } from './format.ts';
+import { choiceForm, filterArguments, type GuestChoice, routeWithChoice, selectAndSort } from './guest-choice.ts';
 import { drawHeader } from './header.ts';
 import {
   bar,
   guestLink,
-  link,
   links,
   loadingBar,
   part,
   partOrPlaceholder,
   placeholderPart,
   placeholderTitle,
-  route,
   type ViewContext,
 } from './parts.ts';
 import { HEALTH_QUESTIONS, severityOf } from './problems.ts';
 import { type Column, percent, table, usageBarColumns } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
 
-/** The rest can be found by searching or by filtering by node. */
+/** The rest can be found by filtering. */
 const MAX_ROWS = 300;
 const MAX_BUSIEST = 6;
 
@@ -48,77 +47,107 @@ const MEMORY_NOTE = 'Memory is a share of what is configured; ballooning can lea
 const HOST_VIEW_TOOLTIP = 'What the VM takes on the host, cache included, because it reports no figure of its own';
 const TYPES: Readonly<Record<string, string>> = { qemu: 'VM', lxc: 'CT' };
 
-export function guestFiguresQuestion(node?: string): Question {
+export function guestFiguresQuestion(filters: Row = {}): Question {
   const usageFields = ['cpu', 'mem', 'mem_from_host', 'memory', 'boot_disk', 'boot_disk_used'];
   const fields = ['vmid', 'type', 'name', 'node', 'status', 'uptime', 'lock', ...usageFields];
-  return { tool: 'list_guests', args: { fields, node } };
+  return { tool: 'list_guests', args: { fields, ...filters } };
 }
 
 export interface GuestList {
-  readonly node: string | undefined;
+  readonly choice: GuestChoice;
   /** True to show addresses and OS instead of the usage. That means querying the guests, so it is done only on request. */
   readonly hasAddresses: boolean;
 }
 
-/** Backups and addresses are questions of their own, so a storage or an agent that hangs doesn't hold up the list. */
-export function guestListQuestions({ node, hasAddresses }: GuestList): Readonly<Record<string, Question>> {
-  const addresses = { tool: 'list_guests', args: { fields: ['vmid', 'ip', 'os'], node } };
+/**
+ * Backups and addresses are questions of their own, so a storage or an agent that hangs doesn't hold up the list. Without a
+ * filter, `Matches` is the same question as `Guests`, and is asked only once.
+ */
+export function guestListQuestions({ choice, hasAddresses }: GuestList): Readonly<Record<string, Question>> {
+  const filters = filterArguments(choice);
   return {
-    Guests: guestFiguresQuestion(node),
-    Backups: backupStatesQuestion(node),
-    ...(hasAddresses && { Addresses: addresses }),
+    Guests: guestFiguresQuestion(),
+    Matches: guestFiguresQuestion(filters),
+    Backups: backupStatesQuestion(choice.node),
+    ...(hasAddresses && { Addresses: { tool: 'list_guests', args: { fields: ['vmid', 'ip', 'os'], ...filters } } }),
     ...HEALTH_QUESTIONS,
   };
 }
 
-export function drawGuestList(context: ViewContext, replies: Replies, { node, hasAddresses }: GuestList): readonly Element[] {
+export function drawGuestList(context: ViewContext, allReplies: Replies, list: GuestList): readonly Element[] {
+  const { Matches: _, ...replies } = allReplies;
   const answer = answerOf(replies['Guests']);
-  const header = (title: string): Element => drawHeader(context, replies, title, node !== undefined && `${node} · `);
+  const header = (title: string): Element => drawHeader(context, replies, title);
   if (answer === undefined)
     return [header(placeholderTitle(replies['Guests'], 'the guests')), placeholderPart(context, 'Guests', replies['Guests'])];
   const guests = rows(answer, 'guests');
   if (guests.length === 0) return [header(`Guests: ${emptyMessage(answer)}.`)];
-  const health = answerOf(replies['Health']);
-  const addresses = answerOf(replies['Addresses']);
-  const alarms = createAlarmLookup(health);
-  const findings = findingsByGuest(rows(health, 'details'));
-  const isCut = guests.length > MAX_ROWS;
-  const hasAlarm = (guest: Row): boolean => alarms('any', guest['vmid']) !== undefined;
-  // Without the health check's answer, any guest may have an alarm.
-  const isMuted = (guest: Row): boolean => isOff(guest) && health !== undefined && !hasAlarm(guest);
-  const shown = isCut ? [...guests].sort((a, b) => trueFirst(hasAlarm(a), hasAlarm(b))).slice(0, MAX_ROWS) : guests;
-  const nodes = [...new Set(guests.flatMap((row) => text(row, 'node') ?? []))].sort(byName);
-  const nodeLinks = nodes.map((each) => link(context, route(hasAddresses ? 'addresses' : 'guests', each), each));
+  const { hasAddresses } = list;
+  // A list that is cut begins with the alarms, unless the user has chosen another order.
+  const choice = { ...list.choice, sort: list.choice.sort ?? (guests.length > MAX_ROWS ? 'findings' : undefined) };
+  const otherColumns = hasAddresses ? (['guests', 'Usage'] as const) : (['addresses', 'Addresses and OS'] as const);
   const nonTemplates = guests.filter((row) => text(row, 'status') !== 'template');
   return [
     header(`${thousands(guests.filter(isRunning).length)} of ${thousands(nonTemplates.length)} guests are running.`),
+    choiceForm(hasAddresses ? 'addresses' : 'guests', choice, guests),
     h(
       'div.guest-list',
-      replies['Backups'] === undefined && loadingBar('Backups'),
-      health === undefined && placeholderPart(context, 'Findings', replies['Health']),
-      hasAddresses && addresses === undefined && placeholderPart(context, 'Addresses', replies['Addresses']),
-      links(context, hasAddresses ? [route('guests', node), 'Usage'] : [route('addresses', node), 'Addresses and OS']),
-      /** Offer a link to each node if the list is cut short, or if only some guests' addresses were read. */
-      (isCut || addresses?.['cursor'] !== undefined) && h('p.link-row', nodeLinks),
-      table(
-        [
-          ['Guest', (row) => guestLink(context, row), 'guest-name'],
-          ['Type', (row) => TYPES[text(row, 'type') ?? '']],
-          ['Node', (row) => text(row, 'node'), 'from-medium'],
-          ['State', (row) => [text(row, 'status'), lockLabel(row, alarms)]],
-          ['Uptime', (row) => formatted(row, 'uptime_s', age), 'number'],
-          ['Last backup', lastBackupCell(replies['Backups'], alarms), 'number'],
-          ...(hasAddresses ? addressColumns(addresses) : usageColumns(alarms)),
-          ['Findings', (row) => findingsCell(findings.get(String(row['vmid'])) ?? []), 'wraps'],
-        ],
-        shown,
-        MAX_ROWS,
-        (guest) => (isMuted(guest) ? 'switched-off' : undefined),
-      ),
-      !hasAddresses && guests.some((row) => row['type'] === 'qemu' && reportsOwnMemory(row)) && mutedLine(MEMORY_NOTE),
-      isCut && mutedLine(`Showing ${MAX_ROWS} of ${thousands(guests.length)}. Find the others by name, or node by node.`),
+      links(context, [routeWithChoice(otherColumns[0], list.choice), otherColumns[1]]),
+      drawMatches(context, allReplies, { choice, hasAddresses }),
     ),
   ];
+}
+
+function drawMatches(context: ViewContext, replies: Replies, { choice, hasAddresses }: GuestList): Child {
+  const [matches, health, addresses] = ['Matches', 'Health', 'Addresses'].map((name) => answerOf(replies[name]));
+  const findingsPlaceholder = health === undefined && placeholderPart(context, 'Findings', replies['Health']);
+  const status = (words?: string): Element => h('p.muted.footnote', { role: 'status' }, words);
+  if (matches === undefined) return [status(), placeholderPart(context, 'Guests', replies['Matches'])];
+  // Without the findings, an empty list would read as "no guest has any".
+  if (choice.findings !== undefined && health === undefined) return [status(), findingsPlaceholder];
+  const alarms = createAlarmLookup(health);
+  const findings = findingsByGuest(rows(health, 'details'));
+  const findingsOf = (guest: Row): readonly Row[] => findings.get(String(guest['vmid'])) ?? [];
+  const worstRank = (guest: Row): number => {
+    const [worst] = findingsOf(guest);
+    return worst === undefined ? SEVERITIES.length : rankOf(severityOf(worst));
+  };
+  const guests = selectAndSort(rows(matches, 'guests'), choice, worstRank);
+  // Without the health check's answer, any guest may have an alarm.
+  const isMuted = (guest: Row): boolean => isOff(guest) && health !== undefined && alarms('any', guest['vmid']) === undefined;
+  return [
+    status(describeMatches(guests)),
+    replies['Backups'] === undefined && loadingBar('Backups'),
+    findingsPlaceholder,
+    hasAddresses && addresses === undefined && placeholderPart(context, 'Addresses', replies['Addresses']),
+    table(
+      [
+        ['Guest', (row) => guestLink(context, row), 'guest-name'],
+        ['Type', (row) => TYPES[text(row, 'type') ?? '']],
+        // A phone has no room for the node, unless the list is sorted by it.
+        ['Node', (row) => text(row, 'node'), choice.sort === 'node' ? 'own-line.node' : 'from-medium'],
+        ['State', (row) => [text(row, 'status'), lockLabel(row, alarms)]],
+        ['Uptime', (row) => formatted(row, 'uptime_s', age), 'number'],
+        ['Last backup', lastBackupCell(replies['Backups'], alarms), 'number'],
+        ...(hasAddresses ? addressColumns(addresses) : usageColumns(alarms)),
+        ['Findings', (row) => findingsCell(findingsOf(row)), 'wraps'],
+      ],
+      guests.slice(0, MAX_ROWS),
+      MAX_ROWS,
+      (guest) => (isMuted(guest) ? 'switched-off' : undefined),
+    ),
+    !hasAddresses && guests.some((row) => row['type'] === 'qemu' && reportsOwnMemory(row)) && mutedLine(MEMORY_NOTE),
+  ];
+}
+
+/** Counts templates apart from guests, as the title does. */
+function describeMatches(matches: readonly Row[]): string {
+  if (matches.length === 0) return 'No guest is known to match.';
+  if (matches.length > MAX_ROWS)
+    return `Showing the first ${MAX_ROWS} of ${thousands(matches.length)}. Filter to find the others.`;
+  const templateCount = matches.filter(({ status }) => status === 'template').length;
+  const templates = templateCount === 0 ? '' : ` and ${count(templateCount, 'template')}`;
+  return `Showing ${count(matches.length - templateCount, 'guest')}${templates}.`;
 }
 
 /** These columns show only on wide screens, some only on the widest, or they would squeeze the findings. */
@@ -177,10 +206,14 @@ function lastBackupCell(reply: Reply, alarms: Alarms): (guest: Row) => Child {
   return (guest) => {
     if (reply === undefined || guest['status'] === 'template') return undefined;
     const row = byVmid.get(guest['vmid']) ?? {};
-    const lastBackup = time(row, 'last_backup');
+    const now = time(answer ?? {}, 'as_of') ?? 0;
+    const [lastBackup, best] = [time(row, 'last_backup'), otherBestCopy(row, now)];
     const level = { class: backupLevel(alarms, row) };
-    if (lastBackup !== undefined) return h('span', level, `${age((time(answer ?? {}, 'as_of') ?? lastBackup) - lastBackup)} ago`);
-    return hasNoBackup(row) ? h('span', level, 'none found') : muted('not known');
+    const noBackup = hasNoBackup(row) ? h('span', level, 'none found') : muted('not known');
+    return [
+      lastBackup === undefined ? noBackup : h('span', level, `${age(now - lastBackup)} ago`),
+      best !== undefined && h('div.muted', { title: best }, `best: ${age(now - (time(row, 'best_copy') ?? now))}`),
+    ];
   };
 }
 

@@ -48,8 +48,9 @@ export function answerHeader(context: ViewContext, answer: Answer, prefix: Child
  * Drops the health check's answer, but not its failure. A view that takes only its colours from it needn't list each check's
  * gaps.
  */
-export function withoutHealthAnswer({ Health: health, ...others }: Replies): Replies {
-  return answerOf(health) === undefined ? { ...others, Health: health } : others;
+export function withoutHealthAnswer(replies: Replies, name = 'Health'): Replies {
+  const { [name]: health, ...others } = replies;
+  return answerOf(health) === undefined ? replies : others;
 }
 
 /**

@@ -1,20 +1,25 @@
-/** What "Metrics" opens on: the choice of a node or storage, or the charts of the only node. */
+/** What "Metrics" opens on: the choice of a node, storage or guest, or the charts of the only node. */
 
 import { createAlarmLookup } from './alarms.ts';
-import { answerOf, type Question, type Replies, rows, text } from './answers.ts';
+import { answerOf, emptyMessage, number, type Question, type Replies, type Reply, rows, text } from './answers.ts';
 import { CAPACITY_QUESTIONS, nodesPart } from './capacity-parts.ts';
+import { footnote, muted } from './elements.ts';
+import { count } from './format.ts';
+import { guestFiguresQuestion } from './guests-view.ts';
 import { drawHeader, withoutHealthAnswer } from './header.ts';
 import { drawMetrics, metricsQuestions } from './metrics-view.ts';
-import { placeholderTitle, type ViewContext } from './parts.ts';
+import { link, part, partOrPlaceholder, placeholderTitle, route, type ViewContext } from './parts.ts';
 import { HEALTH_QUESTIONS } from './problems.ts';
 import { storagePart } from './storage-part.ts';
-import { type Element, h } from './tree.ts';
+import { type Child, type Element, h } from './tree.ts';
+
+const MAX_GUESTS = 300;
 
 /** @param replies those to `CAPACITY_QUESTIONS`, which say whether there is only one node to ask about */
 export function metricsIndexQuestions(replies: Replies): Readonly<Record<string, Question>> {
   const name = findOnlyNode(replies);
   const chartQuestions = name === undefined ? {} : metricsQuestions({ kind: 'node', name, frame: 'day', node: undefined });
-  return { ...chartQuestions, ...CAPACITY_QUESTIONS, ...HEALTH_QUESTIONS };
+  return { ...chartQuestions, ...CAPACITY_QUESTIONS, Guests: guestFiguresQuestion(), ...HEALTH_QUESTIONS };
 }
 
 function findOnlyNode(replies: Replies): string | undefined {
@@ -22,13 +27,29 @@ function findOnlyNode(replies: Replies): string | undefined {
   return node === undefined || others.length > 0 ? undefined : text(node, 'node');
 }
 
-/** Lists the storages, each with a link to its metrics, beside the nodes or below the only node's charts. */
+/** Lists the storages and guests, each with a link to its metrics, after the nodes or the only node's charts. */
 export function drawMetricsIndex(context: ViewContext, replies: Replies): readonly Element[] {
   const alarms = createAlarmLookup(answerOf(replies['Health']));
   const storages = storagePart(context, replies, alarms);
+  const guests = h('div.wide', guestChoice(context, replies['Guests']));
   const shownReplies = withoutHealthAnswer(replies);
-  if ('Metrics' in replies) return [...drawMetrics(context, shownReplies), h('div.wide', storages)];
+  if ('Metrics' in replies) return [...drawMetrics(context, shownReplies), h('div.wide', storages), guests];
   const capacity = replies['Capacity'];
-  const title = capacity === undefined ? placeholderTitle(capacity, 'the nodes') : 'Metrics for which node or storage?';
-  return [drawHeader(context, shownReplies, title), h('div.columns', nodesPart(context, capacity, alarms), storages)];
+  const title = capacity === undefined ? placeholderTitle(capacity, 'the nodes') : 'Metrics for which node, storage or guest?';
+  return [drawHeader(context, shownReplies, title), h('div.columns', nodesPart(context, capacity, alarms), storages), guests];
+}
+
+/** Offers the guests that are off too, because their history remains. */
+function guestChoice(context: ViewContext, reply: Reply): Child {
+  return partOrPlaceholder(context, 'Guests', reply, (answer) => {
+    const guests = rows(answer, 'guests').filter(({ status }) => status !== 'template');
+    const choices = guests.slice(0, MAX_GUESTS).map((row) => {
+      const vmid = number(row, 'vmid');
+      return link(context, route('metrics', 'guest', vmid), muted(vmid), ' ', text(row, 'name'));
+    });
+    return part(context, 'Guests', guests.length === 0 ? emptyMessage(answer) : count(guests.length, 'guest'), [
+      h('p.choices', choices),
+      guests.length > MAX_GUESTS && footnote(`Showing ${MAX_GUESTS}. `, link(context, 'guests', 'Find the others in the list ›')),
+    ]);
+  });
 }

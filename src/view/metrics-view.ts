@@ -20,7 +20,16 @@ import { muted, mutedLine } from './elements.ts';
 import { observationList } from './events.ts';
 import { drawHeader } from './header.ts';
 import { timeText } from './local-time.ts';
-import { filterLabels, frameLinks, placeholderPart, placeholderTitle, route, type ViewContext } from './parts.ts';
+import {
+  filterLabels,
+  frameLinks,
+  link,
+  loadingBar,
+  placeholderPart,
+  placeholderTitle,
+  route,
+  type ViewContext,
+} from './parts.ts';
 import { taskName } from './tasks-part.ts';
 import { axisPosition } from './time-axis.ts';
 import { type Child, type Element, h } from './tree.ts';
@@ -112,7 +121,8 @@ export function drawMetrics(context: ViewContext, replies: Replies): readonly El
   const secondsPerPoint = (period.to - period.from) / Math.max(1, points.length - 1);
   const periodName = frame === undefined ? 'this period' : `the last ${frame}`;
   const title = titleOf(text(subject, 'name') ?? id ?? '', periodName, seriesOf(answer));
-  const scope = [filterLabels({ series: args['series'] }), `${kind} ${id}${node === undefined ? '' : ` on ${node}`} · `];
+  const label = kind === 'guest' ? link(context, route('guest', id), `‹ guest ${id}`) : `${kind} ${id}`;
+  const scope = [filterLabels({ series: args['series'] }), label, `${node === undefined ? '' : ` on ${node}`} · `];
   const legend =
     secondsPerPoint > 0 &&
     mutedLine(
@@ -122,7 +132,7 @@ export function drawMetrics(context: ViewContext, replies: Replies): readonly El
   return [
     drawHeader(context, replies, title, scope, [legend, periodLinks]),
     h('div', observationList(answer)),
-    h('div', seriesPanels(answer), secondsPerPoint > 0 && tasksPanel(replies['Tasks'], period)),
+    h('div', seriesPanels(answer), secondsPerPoint > 0 && 'Tasks' in replies && tasksPanel(replies['Tasks'], period)),
   ];
 }
 
@@ -157,7 +167,7 @@ export function seriesPanels(
 ): readonly Element[] {
   return seriesOf(answer)
     .filter(({ name }) => names === undefined || names.includes(name))
-    .map((series) => seriesPanel(series, points));
+    .map((series) => seriesPanel(series, points, answer ?? {}));
 }
 
 /** The axis for IO delay or pressure reaches at least this far. If it always reached 100%, a serious delay would look flat. */
@@ -167,7 +177,17 @@ function isWaiting(series: string): boolean {
   return series === 'iowait' || series.startsWith('pressure');
 }
 
-function seriesPanel({ name, format, row, unit }: Series, points: readonly Row[]): Element {
+/** Dates a series' last value, unless it is current: `2.1 d ago` for a node that has been offline since then. */
+function ageOfLastValue(samples: readonly Sample[], answer: Answer): string | undefined {
+  const last = samples.findLast(({ average }) => average !== undefined);
+  const end = rows(answer, 'observations').find(({ kind }) => kind === 'end');
+  const isCurrent = end === undefined && last === samples.at(-1) && record(answer['asked'])['until'] === undefined;
+  if (last === undefined || isCurrent) return undefined;
+  const at = time(end ?? {}, 'time') ?? last.at;
+  return `${formatDuration((time(answer, 'as_of') ?? at) - at)} ago`;
+}
+
+function seriesPanel({ name, format, row, unit }: Series, points: readonly Row[], answer: Answer): Element {
   const [last, min = 0, max = 0] = ['last', 'min', 'max'].map((stat) => number(row, stat + unit));
   const capacityBytes = number(row, 'limit_bytes');
   // The value that counts as full: 100 for a percentage, the capacity for a size, and the number of CPUs for the load.
@@ -187,6 +207,7 @@ function seriesPanel({ name, format, row, unit }: Series, points: readonly Row[]
     ? `${absoluteRange}; above its ${format(capacityBytes)}, this is the host's view, which includes QEMU itself`
     : usualRange;
   const gapNote = samples.some(({ average }) => average === undefined) ? ', with gaps' : '';
+  const age = ageOfLastValue(samples, answer);
   const latest = last === undefined ? 'not known' : format(last);
   return h(
     'div.panel',
@@ -194,12 +215,12 @@ function seriesPanel({ name, format, row, unit }: Series, points: readonly Row[]
       'p',
       h('span.muted', title),
       ' ',
-      h('b', latest),
+      h('b', latest, age !== undefined && ` (${age})`),
       ' ',
       muted(rangeText, warnPercent !== undefined && ` · threshold ${warnPercent}%`),
     ),
     lineChart({
-      label: `${title}: now ${latest}, ${rangeText}${gapNote}`,
+      label: `${title}: ${age ?? 'now'} ${latest}, ${rangeText}${gapNote}`,
       height: ['cpu', 'mem', 'memused', 'used'].includes(name) ? 120 : 72,
       period: periodOf(points),
       readouts: samples.map((sample) => ({ at: sample.at, words: sampleWords(sample, format) })),
@@ -222,16 +243,17 @@ function sampleWords({ average, high }: Sample, format: Series['format']): strin
 /** Draws tasks along the charts' time axis, to show what was running during a spike. */
 function tasksPanel(reply: Replies[string], period: Period): Child {
   const answer = answerOf(reply);
-  if (answer === undefined) return undefined;
+  if (answer === undefined) return reply === undefined && h('div.panel', loadingBar('Tasks'));
   const startOf = (row: Row): number => time(row, 'start') ?? period.from;
   const tasks = rows(answer, 'tasks').filter((row) => startOf(row) >= period.from);
-  const failed = tasks.filter((row) => text(row, 'state') === 'failed');
-  const others = tasks.filter((row) => text(row, 'state') !== 'failed');
+  const failed = tasks.filter(({ state }) => state === 'failed');
+  const others = tasks.filter(({ state }) => state !== 'failed');
+  const withoutResult = tasks.filter(({ state }) => state === 'unknown').length;
   // Returns a function that draws a task as a tick from `y` down to the bottom of the 16-pixel strip. Failed tasks get the
   // full height.
   const tickDrawer = (tag: string, y: number) => (row: Row) =>
     h(tag, { x: axisPosition(period, startOf(row)), y, width: 3, height: 16 - y });
-  const summary = `${failed.length} of ${tasks.length}${answer['coverage'] === 'complete' ? '' : ' visible'} failed`;
+  const summary = `${failed.length} of ${tasks.length}${answer['coverage'] === 'complete' ? '' : ' visible'} failed${withoutResult === 0 ? '' : `, and ${withoutResult} ended without a result`}`;
   const words = tasks.length === 0 ? emptyMessage(answer, 'none ran') : summary;
   const readouts = [...failed, ...others].map((row) => ({
     at: startOf(row),

@@ -8,7 +8,9 @@ import {
   answerOf,
   answersIn,
   isFailed,
+  notFoundSentence,
   number,
+  type Question,
   type Replies,
   type Reply,
   type Row,
@@ -27,6 +29,12 @@ export interface ViewContext {
   readonly card: boolean;
   /** Whether to render links. False where they wouldn't work: in the report, and in a chat that takes no calls from a card. */
   readonly live: boolean;
+}
+
+/** A view: the tool calls that it needs, the main one first, and how to draw the replies received so far. */
+export interface View {
+  readonly questions: Readonly<Record<string, Question>>;
+  draw(context: ViewContext, replies: Replies): readonly Element[];
 }
 
 export function isReport({ live, card }: ViewContext): boolean {
@@ -62,7 +70,7 @@ export function partOrPlaceholder(context: ViewContext, name: string, reply: Rep
 
 /** Draws a placeholder for a section without data: a hatched bar while loading, otherwise the error. */
 export function placeholderPart(context: ViewContext, name: string, reply: Reply): Element {
-  if (isFailed(reply)) return part(context, name, "can't be read", h('p.muted.error', reply.error));
+  if (isFailed(reply)) return part(context, name, "can't be read", h('p.muted.error', notFoundSentence(reply) ?? reply.error));
   return part(context, name, '…', loadingBar(name));
 }
 
@@ -88,7 +96,7 @@ export function links(context: ViewContext, ...targets: readonly (readonly [rout
   return h('p.link-row.onward', anchors);
 }
 
-/** The choice of a period, such as an hour, a day or a week. */
+/** The choice of a period, such as an hour, a day or a week. The chosen one is a link too, so that it can keep the focus. */
 export function frameLinks(
   context: ViewContext,
   frames: readonly string[],
@@ -96,8 +104,8 @@ export function frameLinks(
   routeOf: (frame: string) => string,
 ): Child {
   const choice = (frame: string): Child =>
-    frame === chosen ? h('b', { 'aria-current': 'true' }, capitalise(frame)) : link(context, routeOf(frame), capitalise(frame));
-  return context.live && h('p.link-row', frames.map(choice));
+    h('a', { href: `#${routeOf(frame)}`, 'aria-current': frame === chosen && 'true' }, capitalise(frame));
+  return context.live && h('p.link-row', { 'data-keeps-place': true }, frames.map(choice));
 }
 
 /** Names the arguments that limit an answer, for the line above its title: `area=storage · `. */
@@ -127,11 +135,16 @@ export function bar(percent: number | undefined, level?: Level): Element {
 }
 
 /**
- * The cluster's name and when the data was read. Always shown, because an embedded view stays in the chat history.
+ * The cluster's name and when the data was read. Always shown, because an embedded view stays in the chat history. `Rights` is
+ * asked only once, so its time doesn't count.
  *
  * Limit: a card shows no age that counts up. The ages in its `Read earlier:` note are those at the time of the read.
  */
-export function clusterAndTimeLine(context: ViewContext, replies: Replies, ...prefix: readonly Child[]): Element {
+export function clusterAndTimeLine(
+  context: ViewContext,
+  { Rights: _, ...replies }: Replies,
+  ...prefix: readonly Child[]
+): Element {
   const times = answersIn(replies).flatMap((answer) => time(answer, 'as_of') ?? []);
   const when = times.length > 0 && [context.cluster && ' · ', timeElement(Math.min(...times), true)];
   return mutedLine(prefix, context.cluster, when);

@@ -8,7 +8,8 @@ import { groupBy } from '../util/collections/group-by.ts';
 import { type Answer, type HealthRow, healthRows, type Question, type Row, text } from './answers.ts';
 
 /** The views that draw findings share this question, so that one answer serves them all. */
-export const HEALTH_QUESTIONS: Readonly<Record<string, Question>> = { Health: { tool: 'check_health', args: {} } };
+export const HEALTH_QUESTION: Question = { tool: 'check_health', args: {} };
+export const HEALTH_QUESTIONS: Readonly<Record<string, Question>> = { Health: HEALTH_QUESTION };
 
 export interface Problem {
   /** The id of the check that found the most severe of its findings. */

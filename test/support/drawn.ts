@@ -1,6 +1,6 @@
 /** Looks at what a view draws, without a browser. */
 import type { Answer, Row } from '../../src/view/answers.ts';
-import { type Child, type Element, h } from '../../src/view/tree.ts';
+import { type Child, type Element, h, toText } from '../../src/view/tree.ts';
 import { viewAt } from '../../src/view/views.ts';
 
 export const LIVE_PAGE = { cluster: '', card: false, live: true };
@@ -14,14 +14,22 @@ export function visible(drawn: Child, tag: string): readonly Element[] {
   });
 }
 
+/** The section with this name, such as `Backups`. */
+export function partNamed(drawn: Child, name: string): Element | undefined {
+  return [...visible(drawn, 'details'), ...visible(drawn, 'div')].find(
+    (element) => element.attributes['class'] === 'part' && toText(visible(element, 'span')[0]) === name,
+  );
+}
+
 /** Turns rows into the columns that the view gets. */
 export function columns(...rows: readonly Row[]): Row {
   const keys = new Set(rows.flatMap(Object.keys));
   return Object.fromEntries([...keys].map((key) => [key, rows.map((row) => row[key] ?? null)]));
 }
 
-/** Draws the view at a route. A question without an answer here gets an empty one. */
+/** Draws the view at a route. A question without an answer here gets an empty one, except that all guests match. */
 export function drawnAt(route: string, answers: Readonly<Record<string, Answer>>): Child {
   const { questions, draw } = viewAt(route);
-  return draw(LIVE_PAGE, Object.fromEntries(Object.keys(questions).map((name) => [name, { answer: answers[name] ?? {} }])));
+  const given: Readonly<Record<string, Answer | undefined>> = { Matches: answers['Guests'], ...answers };
+  return draw(LIVE_PAGE, Object.fromEntries(Object.keys(questions).map((name) => [name, { answer: given[name] ?? {} }])));
 }

@@ -41,6 +41,8 @@ function updateNode(existing: ChildNode, node: Drawn | string, namespace: string
     const wasOpen = existing instanceof HTMLDetailsElement && existing.open;
     updateAttributes(existing, node);
     if (existing instanceof HTMLDetailsElement) existing.open = wasOpen;
+    // Once the user has chosen, the attribute alone no longer selects an option.
+    if (existing instanceof HTMLOptionElement) existing.selected = existing.defaultSelected;
     show(existing, node.children);
   } else existing.replaceWith(build(node, namespace));
 }

@@ -1,12 +1,13 @@
 import type { Clock } from '../../util/time/clock.ts';
 import { clusterNameInReply, type Failure, isFailed, NOT_DELIVERED, type Question, type Reply } from '../answers.ts';
 import { drawCard, type Result } from '../card.ts';
-import { link, type ViewContext } from '../parts.ts';
+import { link, type View, type ViewContext } from '../parts.ts';
 import { describeRefresh, type ReadState } from '../read-state.ts';
 import { type Child, h } from '../tree.ts';
-import { type View, viewAt } from '../views.ts';
+import { viewAt } from '../views.ts';
 import { connectHost } from './host.ts';
-import { main, onClick, paint, routeOf } from './screen.ts';
+import { leaveView, returnToPlace } from './place.ts';
+import { onChoice, onClick, paint, routeOf } from './screen.ts';
 import { createStore } from './store.ts';
 
 /** The route of the answer that the model got. */
@@ -91,6 +92,7 @@ export function runCard(clock: Clock, tool: string): void {
         drawCard(context, openingResult, openingState.isRefreshing),
         footer(openingState, openingResult === undefined || !('answer' in openingResult)),
       );
+      returnToPlace();
       return;
     }
     const view = currentView();
@@ -102,17 +104,21 @@ export function runCard(clock: Clock, tool: string): void {
       view.draw(context, replies),
       footer(store.stateOf(view.questions), hasFailed),
     );
+    returnToPlace();
   }
 
   onClick('[data-again]', refresh);
   onClick('a', (target, event) => {
     event.preventDefault();
+    const from = route;
     route = routeOf(target);
+    leaveView({ from, link: target, backTo: route === ANSWER_ROUTE ? route : undefined });
     store.beginVisit();
-    // Start afresh, or the new view's sections would be open where those of the old one were.
-    main.replaceChildren();
     draw();
-    main.focus({ preventScroll: true });
+  });
+  onChoice(clock, (chosen) => {
+    route = chosen;
+    draw();
   });
   draw();
 }

@@ -1,10 +1,12 @@
 import type { Clock } from '../../util/time/clock.ts';
 import { clusterNameInReplies } from '../answers.ts';
+import type { View } from '../parts.ts';
 import { drawReadState, isOutdated } from '../read-state.ts';
 import { h } from '../tree.ts';
-import { type View, viewAt } from '../views.ts';
+import { viewAt } from '../views.ts';
 import { show } from './dom.ts';
-import { main, onClick, paint, routeOf } from './screen.ts';
+import { leaveView, returnToPlace } from './place.ts';
+import { main, onChoice, onClick, paint, routeOf } from './screen.ts';
 import { askServer } from './source.ts';
 import { createStore } from './store.ts';
 
@@ -20,12 +22,12 @@ export function runPage(clock: Clock, configured: string): void {
   let cluster = configured;
   // The questions of the view that is on the screen.
   let questions: View['questions'] = {};
-  const route = (): string => location.hash.slice(1);
+  let route = location.hash.slice(1);
   const about = main.dataset['about'] === 'server' ? 'server' : 'cluster';
   const store = createStore(clock, askServer, draw);
 
   function draw(): void {
-    const view = viewAt(route(), about, store.repliesTo);
+    const view = viewAt(route, about, store.repliesTo);
     questions = view.questions;
     const replies = store.repliesTo(questions);
     cluster ||= clusterNameInReplies(replies);
@@ -33,7 +35,8 @@ export function runPage(clock: Clock, configured: string): void {
     showReadState();
     if (cluster !== '') document.querySelector('nav b')?.replaceChildren(cluster);
     for (const link of document.querySelectorAll('nav a'))
-      link.toggleAttribute('aria-current', routeOf(link) === route().split('/')[0]);
+      link.ariaCurrent = routeOf(link) === route.split(/[/?]/)[0] ? 'page' : null;
+    returnToPlace();
   }
 
   /** Updates only the first line and the tab's title. It asks nothing. */
@@ -55,30 +58,50 @@ export function runPage(clock: Clock, configured: string): void {
   }
 
   function openView(): void {
+    route = location.hash.slice(1);
     store.beginVisit();
-    // Start afresh, or the new view's sections would be open where those of the old one were.
-    main.replaceChildren();
     draw();
-    main.focus({ preventScroll: true });
-    scrollTo(0, 0);
+  }
+
+  /** Opens another view, or refreshes the current one. */
+  function goTo(target: string, link?: Element): void {
+    if (target === route) {
+      refresh();
+      return;
+    }
+    leaveView({ from: route, link });
+    history.pushState(null, '', `#${target}`);
+    openView();
+  }
+
+  function goBackOrForward(): void {
+    leaveView({ from: route, backTo: location.hash.slice(1) });
+    openView();
   }
 
   onClick('[data-again]', refresh);
-  /** A click on a link to the current view refreshes it. Other links are handled by `hashchange`. */
-  onClick('a', (link) => {
-    if (routeOf(link) === route()) refresh();
-  });
-  document.addEventListener('submit', (event) => {
+  onClick('a', (link, event) => {
+    const opensElsewhere = event.ctrlKey || event.metaKey || event.shiftKey;
+    if (opensElsewhere) return;
+    // The browser would scroll and move the focus before the place is remembered.
     event.preventDefault();
-    const query = document.querySelector('input')?.value.trim() ?? '';
-    const results = `find/${encodeURIComponent(query)}`;
-    if (results === route()) refresh();
-    else if (query !== '') location.hash = results;
+    goTo(routeOf(link), link);
   });
-  addEventListener('hashchange', openView);
+  // A new filter is no new visit, so it doesn't repeat the health check, and Back skips it.
+  onChoice(clock, (chosen) => {
+    route = chosen;
+    history.replaceState(null, '', `#${route}`);
+    draw();
+  });
+  document.querySelector('nav form')?.addEventListener('submit', () => {
+    const query = document.querySelector('input')?.value.trim() ?? '';
+    if (query !== '') goTo(`find/${encodeURIComponent(query)}`);
+  });
+  history.scrollRestoration = 'manual';
+  addEventListener('hashchange', goBackOrForward);
   // Coming back from another site, the browser can restore the page as it was left.
   addEventListener('pageshow', ({ persisted }) => {
-    if (persisted) openView();
+    if (persisted) goBackOrForward();
   });
   draw();
   tick();

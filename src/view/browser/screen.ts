@@ -1,7 +1,10 @@
-/** What the page and the card share: drawing, copying commands, and the keys in a map of guests. */
+/** What the page and the card share: drawing, copying commands, and filtering the guests. */
+import type { Clock } from '../../util/time/clock.ts';
+import { routeWithChoice } from '../guest-choice.ts';
 import { inLocalTime } from '../local-time.ts';
 import { type Child, h } from '../tree.ts';
 import { show } from './dom.ts';
+import { moveInMap, setTabStops } from './map-keys.ts';
 import { followPointer } from './pointer.ts';
 
 export const main = document.querySelector('main') ?? document.body;
@@ -10,18 +13,35 @@ export function paint(...content: readonly Child[]): void {
   show(main, inLocalTime(h('main', content)).children);
   // Copy buttons are drawn hidden, because they don't work in a saved report.
   for (const button of main.querySelectorAll<HTMLButtonElement>('[data-copy]')) button.hidden = false;
-  // Each backup map is a single tab stop; the arrow keys move between its cells.
-  for (const map of main.querySelectorAll('[data-map]'))
-    map.querySelectorAll('a').forEach((cell, index) => {
-      cell.tabIndex = index === 0 ? 0 : -1;
-    });
+  setTabStops();
 }
 
 /** Calls `handle` with the nearest element around a click that matches the selector. */
-export function onClick(selector: string, handle: (target: Element, event: Event) => void): void {
+export function onClick(selector: string, handle: (target: Element, event: MouseEvent) => void): void {
   document.addEventListener('click', (event) => {
     const target = event.target instanceof Element ? event.target.closest(selector) : null;
     if (target !== null) handle(target, event);
+  });
+}
+
+/** How long typing must pause before the server is asked. */
+const TYPING_PAUSE_MS = 250;
+
+/** Calls `handle` with the new route whenever the user changes the form that filters the guests. */
+export function onChoice(clock: Clock, handle: (route: string) => void): void {
+  let cancel: (() => void) | undefined;
+  document.addEventListener('submit', (event) => event.preventDefault());
+  document.addEventListener('input', ({ target }) => {
+    const form = target instanceof Element ? target.closest<HTMLFormElement>('form[data-route]') : null;
+    if (form === null) return;
+    const apply = (): void => {
+      const choice = Object.fromEntries([...new FormData(form)].map(([key, value]) => [key, String(value)]));
+      // The user may have left the view during the pause.
+      if (form.isConnected) handle(routeWithChoice(form.dataset['route'] ?? '', choice));
+    };
+    cancel?.();
+    if (target instanceof HTMLInputElement) cancel = clock.after(TYPING_PAUSE_MS, apply);
+    else apply();
   });
 }
 
@@ -30,6 +50,7 @@ export function routeOf(link: Element): string {
 }
 
 async function copy(button: Element): Promise<void> {
+  for (const each of main.querySelectorAll('[data-copy]')) each.textContent = 'Copy';
   try {
     await navigator.clipboard.writeText(button.getAttribute('data-copy') ?? '');
     button.textContent = 'Copied';
@@ -38,20 +59,6 @@ async function copy(button: Element): Promise<void> {
     getSelection()?.selectAllChildren(button.parentElement?.querySelector('code') ?? button);
     button.textContent = 'Selected';
   }
-}
-
-const ARROW_KEY_STEPS: Readonly<Record<string, number>> = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 };
-
-function moveInMap(event: KeyboardEvent): void {
-  const map = event.target instanceof Element ? event.target.closest('[data-map]') : null;
-  const step = ARROW_KEY_STEPS[event.key];
-  if (map === null || step === undefined) return;
-  const cells = [...map.querySelectorAll('a')];
-  const next = cells[cells.findIndex((cell) => cell.matches(':focus')) + step];
-  if (next === undefined) return;
-  event.preventDefault();
-  for (const cell of cells) cell.tabIndex = cell === next ? 0 : -1;
-  next.focus();
 }
 
 /** Opens the `details` with that id, and any that it is folded into. */

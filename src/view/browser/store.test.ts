@@ -48,13 +48,16 @@ test.each([
   expect(requests).toHaveLength(requestCount);
 });
 
-test.each([FIRST, FAILURE])('redrawing asks nothing, however old %j is', async (reply) => {
+test.each([
+  [FIRST, 3_600],
+  [FAILURE, undefined],
+])('redrawing asks nothing, however old %j is', async (reply, age) => {
   const { store, visit, respond, requests } = openStore();
   visit();
   await respond(0, reply);
   await vi.advanceTimersByTimeAsync(3_600_000);
   store.repliesTo(GUESTS);
-  expect(store.stateOf(GUESTS)).toEqual({ age: 3_600, isRefreshing: false });
+  expect(store.stateOf(GUESTS)).toEqual({ age, isRefreshing: false });
   expect(requests).toHaveLength(1);
 });
 

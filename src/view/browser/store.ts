@@ -1,6 +1,6 @@
 import type { Clock } from '../../util/time/clock.ts';
 import { MINUTE } from '../../util/time/durations.ts';
-import { answerOf, type Failure, isFailed, type Question, type Replies, type Reply } from '../answers.ts';
+import { answerOf, type Failure, isFailed, NOT_DELIVERED, type Question, type Replies, type Reply } from '../answers.ts';
 import type { ReadState } from '../read-state.ts';
 import type { Ask } from './source.ts';
 
@@ -84,9 +84,14 @@ export function createStore(clock: Clock, ask: Ask, changed: (reply: Reply) => v
       .filter((question) => !isSettled(question))
       .map(entryOf)
       .filter(({ reply }) => reply !== undefined);
-    const ages = shown.flatMap(({ readAt }) => (readAt === undefined ? [] : Math.abs(clock.now() - readAt) / 1000));
+    const ages = shown.flatMap(({ reply, readAt }) =>
+      readAt === undefined || isFailed(reply) ? [] : Math.abs(clock.now() - readAt) / 1000,
+    );
+    // Without its main answer a view shows no data, even if another view has left it a reply, such as the health check's.
+    const [mainReply] = Object.values(questions).map((question) => entryOf(question).reply);
+    const isEmpty = ages.length === 0 || (isFailed(mainReply) && mainReply.kind === NOT_DELIVERED);
     return {
-      age: ages.length === 0 ? undefined : Math.max(...ages),
+      age: isEmpty ? undefined : Math.max(...ages),
       isRefreshing: shown.some(({ pending }) => pending !== undefined),
       failure: shown.map(({ failure }) => failure).find(Boolean),
     };

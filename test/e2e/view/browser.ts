@@ -43,6 +43,12 @@ export async function open(browser: Browser, url: string, options: BrowserContex
   return { page, faults };
 }
 
+/** Waits until the view with this title has all its answers. */
+export async function loaded(page: Page | Frame, title: string): Promise<void> {
+  await page.waitForSelector(`h1:has-text("${title}")`);
+  await page.waitForSelector('.loading', { state: 'detached' });
+}
+
 /** Runs axe and returns the accessibility violations, each with its rule and HTML element. */
 export async function barriers(page: Page | Frame): Promise<readonly string[]> {
   // The page's Content Security Policy blocks injected scripts, but not `page.evaluate`.

@@ -126,7 +126,14 @@ describe('in a host with all features, a card', { timeout: PATIENCE_MS }, () => 
     await settled(card);
     await expect.poll(() => card.evaluate('innerHeight - document.body.offsetHeight')).toBe(0);
     await card.click('a:has-text("Back to the answer")');
-    expect(await titleOf(card)).toBe(title);
+    expect([await titleOf(card), await card.getAttribute(':focus', 'href')]).toEqual([title, '#guest/100']);
+  });
+
+  test('filters the list of guests', async () => {
+    const { card } = await chat.show(local, 'get_cluster_overview', {});
+    await card.click('a[href="#guests"]');
+    await card.fill('[name=name]', 'pihole');
+    await expect.poll(() => textsOf(card, '.guest-list th'), { timeout: 30_000 }).toEqual(['203 pihole']);
   });
 
   test("leads from the overview to the only node's charts", async () => {

@@ -108,6 +108,28 @@ describe('a page that is left open', { timeout: PATIENCE_MS }, () => {
     expect([await page.textContent('[role=status]'), await isOutdated(page)]).toEqual(['', false]);
   });
 
+  test("Refresh renews the overview's time", async () => {
+    const { page, pass } = await openOverview();
+    const shownTime = async () => Date.parse((await page.getAttribute('header time', 'datetime')) ?? '');
+    const before = await shownTime();
+    await pass(5);
+    await page.click('[data-again]');
+    await settle(page);
+    expect((await shownTime()) - before).toBeGreaterThanOrEqual(5 * 60_000);
+  });
+
+  test("a view that couldn't be loaded has no age", async () => {
+    const { page, view, go } = await openOverview();
+    await view.close();
+    for (const tab of ['What happened', 'Backups']) {
+      await go(tab);
+      expect([await page.textContent('h1'), await page.textContent('.age')]).toEqual([
+        expect.stringContaining("Couldn't load"),
+        '',
+      ]);
+    }
+  });
+
   test('marks a view that it can no longer read from its server', async () => {
     const { page, view, pass, go } = await openOverview();
     await go('Guests');
