@@ -33,7 +33,7 @@ test('the first line gives the share that succeeded, and the worst guest', async
   expect(summary).toContain(
     'For 5 guests, 22 of 24 backups succeeded (91.6%). The longest gap without a good backup is 5.4 d, for 102 (g102).',
   );
-  expect(summary).toContain('102 had no good backup. 2 of 5 guests went over 1.5 d');
+  expect(summary).toContain('102 had no good backup within the period. 2 of 5 guests went over 1.5 d');
   expect(guests.slice(0, 2)).toMatchObject([
     { vmid: 102, runs: 0, failed_runs: 0, longest_gap_s: 5 * DAY + 9 * HOUR },
     { vmid: 100, runs: 6, failed_runs: 2, longest_gap_s: 3 * DAY },
@@ -219,6 +219,7 @@ test("without any task's log or list, the answer doesn't say that no backup ran"
   world.nights(2);
   world.hide({ node: 'n2' });
   expect((await ask({ vmid: 104 })).summary).toMatch(/^Can't tell/);
+  expect((await ask()).summary).not.toMatch(/104[^.]* had no good backup/);
 });
 
 test('a period that ends in the future has no gap there', async () => {

@@ -131,14 +131,14 @@ function summarise(guests: readonly GuestPeriod[], question: PeriodQuestion, nou
   return {
     headline,
     subline,
-    priority: priorityOf({ warning: [late, listUnsaved(guests).length, results.length - good + stopped] }),
+    priority: priorityOf({ warning: [late, results.length - good + stopped] }),
   };
 }
 
 /** Names the guests without a good backup or, if all have one, the one with the fewest. Both need all of a guest's runs. */
 function describeFewest(guests: readonly GuestPeriod[], period: Period): Sentence {
-  const unsaved = listUnsaved(guests);
-  if (unsaved.length > 0) return `${vmidsText(unsaved)} had no good backup`;
+  const unsaved = guests.filter((tally) => !hasUnseenRuns(tally) && countGood(tally) === 0).map(({ guest }) => guest);
+  if (unsaved.length > 0) return `${vmidsText(unsaved)} had no good backup within the period`;
   const comparable = guests.filter((tally) => !hasUnseenRuns(tally) && tally.created === undefined);
   const [fewest] = comparable.toSorted((a, b) => countGood(a) - countGood(b) || a.guest.vmid - b.guest.vmid);
   const known = comparable.length < guests.length ? ' known' : '';
@@ -146,10 +146,6 @@ function describeFewest(guests: readonly GuestPeriod[], period: Period): Sentenc
   return (
     fewest && `The fewest${known} good backups in these ${span} are ${countGood(fewest)}, for ${labelInSentence(fewest.guest)}`
   );
-}
-
-function listUnsaved(guests: readonly GuestPeriod[]): readonly Guest[] {
-  return guests.filter((tally) => !hasUnseenRuns(tally) && countGood(tally) === 0).map(({ guest }) => guest);
 }
 
 function countGood({ results }: GuestPeriod): number {

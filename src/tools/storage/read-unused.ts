@@ -94,7 +94,10 @@ async function readVerdicts(call: Call, { volumes: listed, unlisted, isLaterPage
   ]);
   const { judgeBy, possibleUsers } = judging.data;
   const places = [...disksAndFiles, ...unlisted.map(({ storage, node }) => ({ volid: `${storage}:`, vmid: undefined, node }))];
-  const guests = possibleUsers(places);
+  // Where a storage may be shared without being marked so, a guest of any node may use its disks.
+  const guests = possibleUsers(
+    places.map((place) => (isNeverShared(place, definitions) ? place : { ...place, node: undefined })),
+  );
   const isLarge = guests.length > MAX_CONFIGS;
   const reuse = {
     ms: KEEP_GUESTS_MS,
@@ -146,17 +149,19 @@ function stateOfUse(use: VolumeUse, read: ReadGuests): Verdict['state'] {
   return isOrphan(use) || use.kind === 'unnamed' ? 'unused' : 'needed';
 }
 
-/**
- * Returns a test for a local disk that a guest on another node names. It is a leftover only if that node has a copy of its own.
- * A directory or a volume group can be shared without being marked so, and then both nodes list the very same disk.
- */
+/** Returns a test for a local disk that a guest on another node names. It is a leftover only if that node has a copy of its own. */
 function createOnlyCopyTest(volumes: readonly PlacedVolume[], definitions: readonly StorageDefinition[]) {
-  const neverShared = definitions.filter(({ plugin }) => plugin === 'zfspool' || plugin === 'lvmthin');
   const places = new Set(volumes.map(({ node, volid }) => `${node} ${volid}`));
   return ({ volid, content }: PlacedVolume, { namedOn }: VolumeUse): boolean => {
     if (namedOn === undefined || isFile({ content })) return false;
-    return !places.has(`${namedOn} ${volid}`) || !neverShared.some(({ storage }) => storage === storageOf(volid));
+    return !places.has(`${namedOn} ${volid}`) || !isNeverShared({ volid }, definitions);
   };
+}
+
+/** A directory or a volume group can be shared without being marked so. A ZFS pool or a thin pool can't. */
+function isNeverShared({ volid }: Pick<PlacedVolume, 'volid'>, definitions: readonly StorageDefinition[]): boolean {
+  const plugin = definitions.find(({ storage }) => storage === storageOf(volid))?.plugin;
+  return plugin === 'zfspool' || plugin === 'lvmthin';
 }
 
 /** @param mayBeRestoring whether a guest is being created, perhaps from this backup */

@@ -86,6 +86,16 @@ test("a running guest's disk isn't listed from the other node, on a share that i
   expect(await unusedIn(lab)).toMatchObject({ listed: [], apart: 1 });
 });
 
+test.each([
+  [{}, { node: 'pve1' }],
+  [{ config: { unused0: 'local:100/vm-100-disk-3.qcow2' } }, {}],
+])("nor is a disk there that another node's guest has taken over from one with %j, asked with %j", async (owner, args) => {
+  const volid = 'local:100/vm-100-disk-3.qcow2';
+  const lab = labWith([], owner, { config: { scsi0: `${volid},size=8G` } });
+  lab.addVolume(volid, { node: undefined });
+  expect(await unusedIn(lab, args)).toMatchObject({ listed: [], apart: 1 });
+});
+
 test("a guest's unused disk is counted apart while it is locked, and an offline node isn't blamed", async () => {
   const lab = labWith([DISK], { config: { unused0: DISK, lock: 'backup' } });
   lab.offlineNodes.push('pve2');

@@ -78,7 +78,7 @@ export async function listUnusedVolumes(
   const unexplained = capGaps(
     unknown.length > 0 && coverageOf(search) === 'complete' && lateCount === 0,
     'the volumes that are left out',
-    "a locked guest, a VM's args or something other than a guest's drive may use them",
+    "a locked guest, a guest on another node, a VM's args or something other than a guest's drive may use them",
   );
   const isPartial = coverageOf(gaps) !== 'complete' || unknown.length > 0 || readsOn;
   const where = query.storage ?? counted(unique(results.map(({ storage }) => storage.storage)).length, 'storage');
