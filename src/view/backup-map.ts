@@ -42,8 +42,11 @@ export function lacksFreshBackup(row: Row): boolean {
   return ['old', 'none', 'no-job'].includes(freshnessOf(row));
 }
 
+/** By the value of `best_copy_verified`. */
+const DOUBTS: Readonly<Record<string, string>> = { no: ', not verified', doubtful: ', in doubt' };
+
 /** The columns that say which backup to restore. */
-export const RESTORE_FIELDS = ['last_backup', 'best_copy', 'best_copy_on'];
+export const RESTORE_FIELDS = ['last_backup', 'best_copy', 'best_copy_on', 'best_copy_verified'];
 
 /**
  * Names the backup to restore if it isn't the guest's last one: `best to restore: 8 h old, in second/prod on pbs`. That is so
@@ -52,7 +55,7 @@ export const RESTORE_FIELDS = ['last_backup', 'best_copy', 'best_copy_on'];
 export function otherBestCopy(row: Row, now: number): string | undefined {
   const best = time(row, 'best_copy');
   if (best === undefined || best === time(row, 'last_backup')) return undefined;
-  return `best to restore: ${age(now - best)} old, in ${text(row, 'best_copy_on')}`;
+  return `best to restore: ${age(now - best)} old, in ${text(row, 'best_copy_on')}${DOUBTS[text(row, 'best_copy_verified') ?? ''] ?? ''}`;
 }
 
 /** The overview and the list of guests share this question, so that one answer serves both. */

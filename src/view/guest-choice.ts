@@ -58,7 +58,9 @@ export function selectAndSort(guests: readonly Row[], choice: GuestChoice, worst
     const [first = '', second = ''] = [text(a, column), text(b, column)];
     return trueFirst(first !== '', second !== '') || byName(first, second);
   }
-  return guests
+  // The tool takes all halted states for one, but the form offers each. It also knows `locked`, which is no guest's status.
+  const inState = choice.state === undefined ? [] : guests.filter((guest) => text(guest, 'status') === choice.state);
+  return (inState.length > 0 ? inState : guests)
     .filter((guest) => choice.findings === undefined || worstRank(guest) <= maxRank)
     .sort((a, b) => compare(a, b) || (number(a, 'vmid') ?? 0) - (number(b, 'vmid') ?? 0));
 }

@@ -3,7 +3,7 @@
 import { rankOf } from '../findings/severity.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { unique } from '../util/collections/unique.ts';
-import { type Answer, answerOf, type HealthRow, healthRows, type Replies, text, texts } from './answers.ts';
+import { answerOf, type HealthRow, type Replies, text } from './answers.ts';
 import { findingsPart, problemList } from './findings.ts';
 import { count } from './format.ts';
 import { part, placeholderPart, type ViewContext } from './parts.ts';
@@ -12,12 +12,10 @@ import type { Child } from './tree.ts';
 
 type Finding = HealthRow<'details'>;
 
-/** @param replies `Health` is the check of this guest, and `Cluster` the check that the list of guests shows */
 export function guestFindings(context: ViewContext, replies: Replies, vmid: number): Child {
-  const [health, cluster] = [answerOf(replies['Health']), answerOf(replies['Cluster'])];
+  const health = answerOf(replies['Health']);
   if (health === undefined) return placeholderPart(context, 'Findings', replies['Health']);
-  const fromList = problemsOnlyInList(health, cluster, vmid);
-  const problems = [...problemsOf(health), ...fromList];
+  const problems = problemsOf(health);
   const own = narrow(problems, ({ through }) => through === undefined);
   const reliedOn = narrow(problems, ({ through }) => through !== undefined);
   const list = (shown: readonly Problem[], mayPreview: boolean): Child =>
@@ -25,7 +23,6 @@ export function guestFindings(context: ViewContext, replies: Replies, vmid: numb
   return [
     findingsPart(context, health, own, list(own, true), hasAlarm(reliedOn)),
     reliedOn.length > 0 && part(context, 'What it relies on', countBySeverity(reliedOn), list(reliedOn, !hasAlarm(own))),
-    cluster === undefined && placeholderPart(context, "The cluster's findings", replies['Cluster']),
   ];
 }
 
@@ -37,22 +34,6 @@ function countBySeverity(problems: readonly Problem[]): string {
   return [...groupBy(problems, ({ severity }) => severity)]
     .map(([severity, { length }]) => (severity === 'warning' ? count(length, severity) : `${length} ${severity}`))
     .join(', ');
-}
-
-/**
- * Returns what only the cluster's check found about the guest. For example, the check of one guest wakes no disks, so it finds
- * the degraded pool, but not the failing disk. That disk reaches the guest in the same way as the pool.
- */
-function problemsOnlyInList(health: Answer, cluster: Answer | undefined, vmid: number): readonly Problem[] {
-  const keyOf = ({ check, on, fault }: Finding): string => [check, on, fault].join('\n');
-  const known = new Map(healthRows(health, 'details').map((finding) => [keyOf(finding), finding]));
-  const isMissing = (finding: Finding): boolean => texts(finding, 'vmids').includes(String(vmid)) && !known.has(keyOf(finding));
-  return problemsOf(cluster).flatMap((problem) => {
-    const [through] = [...problem.own, ...problem.others].flatMap((finding) => known.get(keyOf(finding))?.through ?? []);
-    const withLink = (finding: Finding): Finding =>
-      finding.vmid === vmid ? finding : { ...finding, through: through ?? 'something that it uses' };
-    return narrow([{ ...problem, own: problem.own.map(withLink), others: problem.others.map(withLink) }], isMissing);
-  });
 }
 
 /** Keeps some of the problems' findings, worst first. If a problem loses its main ones, each remaining check becomes a problem. */

@@ -23,19 +23,18 @@ import { footnote, muted, mutedLine } from './elements.ts';
 import { LATELY_SECTIONS } from './events.ts';
 import { count } from './format.ts';
 import { guestFindings } from './guest-findings.ts';
-import { drawHeader, withoutHealthAnswer } from './header.ts';
+import { drawHeader } from './header.ts';
 import { type Frame, guestIncidents, incidentsQuestion } from './incidents-view.ts';
 import { periodOf, seriesPanels } from './metrics-view.ts';
 import { link, part, partOrPlaceholder, placeholderPart, placeholderTitle, route, type ViewContext } from './parts.ts';
-import { HEALTH_QUESTION } from './problems.ts';
 import { table } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
 
 export function guestQuestions(vmid: number, frame: Frame): Readonly<Record<string, Question>> {
   return {
     Guest: { tool: 'get_guest', args: { vmid } },
-    Health: { tool: 'check_health', args: { vmid } },
-    Cluster: HEALTH_QUESTION,
+    // `deep` checks the disks under the guest too, as the check behind the list of guests does.
+    Health: { tool: 'check_health', args: { vmid, deep: true } },
     Backups: {
       tool: 'check_backup_coverage',
       args: { vmid, fields: ['vmid', 'today', ...DAY_FIELDS, 'reason', ...RESTORE_FIELDS, 'excluded'] },
@@ -51,11 +50,11 @@ export function drawGuest(context: ViewContext, replies: Replies, vmid: number, 
   const alarms = createAlarmLookup(answerOf(replies['Health']));
   if (answer === undefined)
     return [
-      drawHeader(context, withoutHealthAnswer(replies, 'Cluster'), placeholderTitle(replies['Guest'], `guest ${vmid}`)),
+      drawHeader(context, replies, placeholderTitle(replies['Guest'], `guest ${vmid}`)),
       placeholderPart(context, 'Guest', replies['Guest']),
     ];
   return [
-    drawHeader(context, withoutHealthAnswer(replies, 'Cluster'), guestTitle(answer), guestHeaderFacts(answer)),
+    drawHeader(context, replies, guestTitle(answer), guestHeaderFacts(answer)),
     h('div.wide', guestFindings(context, replies, vmid), guestIncidents(context, replies['Incidents'], answer, frame)),
     h(
       'div.flowing-columns',

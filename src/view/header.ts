@@ -48,8 +48,8 @@ export function answerHeader(context: ViewContext, answer: Answer, prefix: Child
  * Drops the health check's answer, but not its failure. A view that takes only its colours from it needn't list each check's
  * gaps.
  */
-export function withoutHealthAnswer(replies: Replies, name = 'Health'): Replies {
-  const { [name]: health, ...others } = replies;
+export function withoutHealthAnswer(replies: Replies): Replies {
+  const { Health: health, ...others } = replies;
   return answerOf(health) === undefined ? replies : others;
 }
 

@@ -59,7 +59,8 @@ function whyMissingOrLate(coverage: GuestCoverage): string | undefined {
   const isNewestDamaged = allBackups[0] !== usableCopies[0];
   const [issue] = isNewestDamaged ? coverage.flaws : listCoverageIssues(coverage);
   if (issue !== undefined) return issue;
-  if (targets === undefined) return undefined;
+  // A template never changes, so its backup can't be too old.
+  if (targets === undefined || (coverage.guest.template && coverage.age !== undefined)) return undefined;
   const jobTitles = targets.map(({ job }) => backupJobTitle(job)).join(', ');
   return coverage.age === undefined
     ? `never backed up by job ${jobTitles}`

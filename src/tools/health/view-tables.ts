@@ -22,6 +22,7 @@ import type { FindingGroup } from '../../findings/groups.ts';
 import { whatHappened, whatHappenedTo } from '../../findings/titles.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { stepFor, textFor } from '../../util/words/phrase.ts';
 import { labelOf, type RowContext } from './finding-rows.ts';
 
@@ -128,6 +129,8 @@ function combineEvidence(findings: readonly Finding[]): ReadonlyMap<Finding, str
 function toDetailRow(result: CheckFinding, context: RowContext) {
   const { check, finding, severity } = result;
   const { on, fault } = finding;
+  // An alarm about a task is filed under its node, and concerns the guests that the task failed or hangs on.
+  const vmidsOfTask = severity === 'info' ? [] : (finding.task?.vmids ?? []);
   // `stepFor` drops a call to a tool that the caller lacks (`context.missing`). `textFor` does so only for a small model.
   const { why = '', command, change, next = '', remark = '' } = adviceFor(check, finding);
   return {
@@ -140,7 +143,7 @@ function toDetailRow(result: CheckFinding, context: RowContext) {
     label: labelOf(on, context),
     vmid: on.vmid,
     node: on.node,
-    vmids: nonEmpty(vmidsOf(on).map(String)),
+    vmids: nonEmpty(unique([...vmidsOf(on), ...vmidsOfTask]).map(String)),
     storage: on.storage,
     gauge: check.gauge,
     evidence: evidenceWithDoubt(finding),

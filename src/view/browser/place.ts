@@ -8,7 +8,8 @@ interface Place {
   readonly isOpen: ReadonlyMap<string, boolean>;
 }
 
-const placesByRoute = new Map<string, Place>();
+/** By the id of an entry in the browser's history, because a view can be in there twice. */
+const placesByEntry = new Map<string, Place>();
 /** The place to return to, for as long as the view is still loading. */
 let wanted: Place | undefined;
 
@@ -39,9 +40,16 @@ function currentPlace(focused: Element | null): Place {
   };
 }
 
+/** Returns the id of the current entry in the browser's history, and gives it one if it is new. */
+export function currentEntry(): string {
+  if (typeof history.state !== 'string') history.replaceState(String(Math.random()), '');
+  return history.state;
+}
+
 interface Move {
+  /** The entry of the history that the user leaves. */
   readonly from: string;
-  /** The route whose place to return to. Without it, the new view starts at its top. */
+  /** The entry whose place to return to. Without it, the new view starts at its top. */
   readonly backTo?: string;
   /** The link that was followed. The choice of another period keeps the place. */
   readonly link?: Element;
@@ -50,9 +58,9 @@ interface Move {
 /** Empties the screen for the next view, or its sections would be open where those of the old one were. */
 export function leaveView({ from, backTo, link }: Move): void {
   const place = wanted ?? currentPlace(link ?? document.activeElement);
-  placesByRoute.set(from, place);
+  placesByEntry.set(from, place);
   if (link?.closest('[data-keeps-place]')) wanted = place;
-  else wanted = backTo === undefined ? undefined : placesByRoute.get(backTo);
+  else wanted = backTo === undefined ? undefined : placesByEntry.get(backTo);
   main.replaceChildren();
   main.focus({ preventScroll: true });
   scrollTo(0, 0);

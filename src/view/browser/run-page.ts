@@ -5,7 +5,7 @@ import { drawReadState, isOutdated } from '../read-state.ts';
 import { h } from '../tree.ts';
 import { viewAt } from '../views.ts';
 import { show } from './dom.ts';
-import { leaveView, returnToPlace } from './place.ts';
+import { currentEntry, leaveView, returnToPlace } from './place.ts';
 import { main, onChoice, onClick, paint, routeOf } from './screen.ts';
 import { askServer } from './source.ts';
 import { createStore } from './store.ts';
@@ -23,6 +23,7 @@ export function runPage(clock: Clock, configured: string): void {
   // The questions of the view that is on the screen.
   let questions: View['questions'] = {};
   let route = location.hash.slice(1);
+  let entry = currentEntry();
   const about = main.dataset['about'] === 'server' ? 'server' : 'cluster';
   const store = createStore(clock, askServer, draw);
 
@@ -59,6 +60,7 @@ export function runPage(clock: Clock, configured: string): void {
 
   function openView(): void {
     route = location.hash.slice(1);
+    entry = currentEntry();
     store.beginVisit();
     draw();
   }
@@ -69,13 +71,13 @@ export function runPage(clock: Clock, configured: string): void {
       refresh();
       return;
     }
-    leaveView({ from: route, link });
+    leaveView({ from: entry, link });
     history.pushState(null, '', `#${target}`);
     openView();
   }
 
   function goBackOrForward(): void {
-    leaveView({ from: route, backTo: location.hash.slice(1) });
+    leaveView({ from: entry, backTo: currentEntry() });
     openView();
   }
 
@@ -90,7 +92,7 @@ export function runPage(clock: Clock, configured: string): void {
   // A new filter is no new visit, so it doesn't repeat the health check, and Back skips it.
   onChoice(clock, (chosen) => {
     route = chosen;
-    history.replaceState(null, '', `#${route}`);
+    history.replaceState(entry, '', `#${route}`);
     draw();
   });
   document.querySelector('nav form')?.addEventListener('submit', () => {

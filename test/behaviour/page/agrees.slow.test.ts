@@ -36,7 +36,7 @@ async function drawn(route: string, only?: readonly string[]): Promise<Child> {
 const lineOf = (view: Child, vmid: number): Child => visible(view, 'tr').find((row) => toText(row).startsWith(`${vmid} `));
 const dayLabels = (view: Child) =>
   visible(view, 'i').flatMap(({ attributes }) => (attributes['tabindex'] ? String(attributes['aria-label']) : []));
-const findingsOf = (vmid: number) => drawn(`guest/${vmid}`, ['Guest', 'Health', 'Cluster']);
+const findingsOf = (vmid: number) => drawn(`guest/${vmid}`, ['Guest', 'Health']);
 
 test("a node's chart counts every run of a task, and gives each a tick", async () => {
   const view = await drawn('metrics/node/pve2/week');
@@ -101,6 +101,27 @@ test('each guest has all its findings of the list on its page', { timeout: 120_0
   expect(missing).toEqual([]);
 });
 
+test("a guest's page checks only that guest, and not the whole cluster", () => {
+  const checks = Object.values(viewAt('guest/101', 'cluster', repliesTo).questions).filter(({ tool }) => tool === 'check_health');
+  expect(checks.map(({ args }) => args['vmid'])).toEqual([101]);
+});
+
+test("a guest's failed task is in the list too", async () => {
+  expect(toText(await findingsOf(115))).toContain('Shutdown failed');
+  expect(toText(lineOf(await drawn('guests'), 115))).toMatch(/ and 1 more$/);
+});
+
+test.each(['paused', 'prelaunch'])('the filter for the state %s shows no other', async (state) => {
+  const guests = rows(await ask({ tool: 'list_guests', args: {} }), 'guests');
+  const view = await drawn(`guests?state=${state}`);
+  const shown = guests.filter(({ vmid }) => lineOf(view, Number(vmid)) !== undefined);
+  expect(shown.map(({ status }) => status)).toEqual([state]);
+});
+
+test("a template's backup isn't called too old", async () => {
+  expect(toText(partNamed(await drawn('guest/103', ['Guest', 'Backups']), 'Backups'))).not.toContain('no recent backup');
+});
+
 test('a guest has the same backup to restore on every page, and in the card', async () => {
   const answer = await ask({ tool: 'check_backup_coverage', args: { vmid: 101 } });
   const [, age, place] = /backup is (\d+ h) old, in (\S+ on \w+)/.exec(String(answer['summary'])) ?? [];
@@ -110,7 +131,7 @@ test('a guest has the same backup to restore on every page, and in the card', as
     lineOf(await drawn('backups'), 101),
     drawCard(LIVE_PAGE, { card: 'backups', answer }, false),
   ];
-  for (const view of views) expect(toHtml(view)).toContain(`best to restore: ${age} old, in ${place}`);
+  for (const view of views) expect(toHtml(view)).toContain(`best to restore: ${age} old, in ${place}, not verified`);
 });
 
 test('a guest for which no backup was found has that verdict on each day, with the doubt', async () => {

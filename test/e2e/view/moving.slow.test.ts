@@ -96,6 +96,19 @@ describe('finding the way to one guest', { timeout: PATIENCE_MS }, () => {
     expect([await scrolled(page), await page.textContent('.problems [open] > :focus')]).toEqual([topOfGuest, opened]);
   });
 
+  test('Back returns to the place of each visit, if a view was opened twice', async () => {
+    const page = await visit('guests', PHONE);
+    const link = page.locator('.guest-list a[href="#guest/221"]').first();
+    await link.click({ trial: true });
+    const top = await scrolled(page);
+    await link.click();
+    await page.click('nav a[href="#guests"]');
+    await page.goBack();
+    await page.goBack();
+    await expect.poll(() => page.evaluate('document.activeElement.hash'), { timeout: 30_000 }).toBe('#guest/221');
+    expect([top > 0, await scrolled(page)]).toEqual([true, top]);
+  });
+
   test('choosing another period keeps the place, the focus and the opened sections', async () => {
     const page = await visit('guest/101', PHONE);
     await page.locator('.problems summary').first().press('Enter');
