@@ -1,5 +1,6 @@
 /** Which guests the list shows, and in which order. The choice is part of the address: `guests?node=pve1&sort=name`. */
 
+import { HALTED } from '../pve/inventory/guest-state.ts';
 import { unique } from '../util/collections/unique.ts';
 import { number, type Row, text } from './answers.ts';
 import { byName, trueFirst } from './format.ts';
@@ -58,9 +59,10 @@ export function selectAndSort(guests: readonly Row[], choice: GuestChoice, worst
     const [first = '', second = ''] = [text(a, column), text(b, column)];
     return trueFirst(first !== '', second !== '') || byName(first, second);
   }
-  // The tool takes all halted states for one, but the form offers each. It also knows `locked`, which is no guest's status.
-  const inState = choice.state === undefined ? [] : guests.filter((guest) => text(guest, 'status') === choice.state);
-  return (inState.length > 0 ? inState : guests)
+  // The tool takes all halted states for one, but the form offers each.
+  const isInOtherState = (guest: Row): boolean => HALTED.has(choice.state ?? '') && text(guest, 'status') !== choice.state;
+  return guests
+    .filter((guest) => !isInOtherState(guest))
     .filter((guest) => choice.findings === undefined || worstRank(guest) <= maxRank)
     .sort((a, b) => compare(a, b) || (number(a, 'vmid') ?? 0) - (number(b, 'vmid') ?? 0));
 }

@@ -8,6 +8,7 @@
 
 import { linksAmong } from '../../findings/causes.ts';
 import type { CheckFinding, CheckInfo } from '../../findings/check.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import type { FactName } from '../../health/all-facts.ts';
 import { type CheckGap, isInapplicable } from '../../health/engine/missing-data.ts';
@@ -73,7 +74,11 @@ function joinChecks(
   const isOnlyInGetGuest = (check: CheckInfo): boolean => isWanted(check) && !attemptedIds.has(check.id);
   const addedChecks = getGuestResult.run.filter(isOnlyInGetGuest);
   const getGuestGaps = [...getGuestResult.checkGaps, ...poolCheckGaps(getGuestResult)];
-  const addedGaps = getGuestGaps.filter((gap) => isOnlyInGetGuest(gap.check) && !isInapplicable(gap));
+  // get_guest leaves the hard disks' SMART to check_health, which has read it if it checked the disks.
+  const hasCheckedDisks = healthVerdict.run.some(({ id }) => id === CHECK.diskFailing);
+  const isFilled = ({ check, cause }: CheckGap): boolean =>
+    hasCheckedDisks && check.area === 'disks' && cause === 'not-in-overview';
+  const addedGaps = getGuestGaps.filter((gap) => isOnlyInGetGuest(gap.check) && !isInapplicable(gap) && !isFilled(gap));
   return {
     run: [...healthVerdict.run, ...addedChecks],
     checkGaps: [...healthVerdict.checkGaps, ...addedGaps.map(withoutReferralToCheckHealth)],

@@ -72,7 +72,7 @@ export async function listUnusedVolumes(
     search,
     unreadGaps(
       lateCount > 0 && !readsOn,
-      `${late}: give a local storage= and its node=, or use --output csv in a shell, which waits longer`,
+      `${late}: give the storage= and node= of a ZFS or thin pool, or use --output csv in a shell, which waits longer`,
     ),
   );
   const unexplained = capGaps(

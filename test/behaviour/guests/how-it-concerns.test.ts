@@ -187,6 +187,7 @@ describe('a deep check of one guest', () => {
     const { text, sent } = await lab.ask('check_health', { vmid: 100, severity: 'critical' });
     expect(sent.some(({ path }) => path.endsWith('/disks/list'))).toBe(true);
     expect(text).toContain('hard disks');
+    expect((await lab.ask('check_health', { vmid: 100, deep: true })).text).not.toContain('hard disks');
   });
 
   test('gives a plain all-clear if only another disk fails', async () => {

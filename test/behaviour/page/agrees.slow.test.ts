@@ -116,6 +116,7 @@ test.each(['paused', 'prelaunch'])('the filter for the state %s shows no other',
   const view = await drawn(`guests?state=${state}`);
   const shown = guests.filter(({ vmid }) => lineOf(view, Number(vmid)) !== undefined);
   expect(shown.map(({ status }) => status)).toEqual([state]);
+  expect(lineOf(await drawn(`guests?state=${state}&name=102`), 102) !== undefined).toBe(state === 'prelaunch');
 });
 
 test("a template's backup isn't called too old", async () => {
