@@ -7,14 +7,7 @@ import { attemptReading } from '../../api/attempt.ts';
 import { unreadGaps } from '../../api/make-gaps.ts';
 import { coverageOf, mergeGaps, withGaps } from '../../api/reading.ts';
 import { otherClustersOf } from '../../models/backups/servers/read-claims.ts';
-import {
-  createLocator,
-  createPlacer,
-  isFile,
-  isOrphan,
-  type PlacedDisk,
-  type VolumeUse,
-} from '../../models/placement/volume-use.ts';
+import { createLocator, createPlacer, isFile, isOrphan, type VolumeUse } from '../../models/placement/volume-use.ts';
 import { type Call, withCache } from '../../pve/api/call.ts';
 import { storageOf } from '../../pve/guests/guest-disks.ts';
 import type { Inventory } from '../../pve/inventory/inventory.ts';
@@ -101,10 +94,11 @@ async function readVerdicts(call: Call, { volumes: listed, unlisted, isLaterPage
   ]);
   const { judgeBy, possibleUsers } = judging.data;
   const places = [...disksAndFiles, ...unlisted.map(({ storage, node }) => ({ volid: `${storage}:`, vmid: undefined, node }))];
-  // Where a storage may be shared without being marked so, a guest of any node may use its disks.
-  // Limit: if that guest can't be read, such a disk is judged by the guests of its own node.
-  const isLocal = (place: PlacedDisk): boolean => isFile(place) || isNeverShared(place, definitions);
-  const guests = possibleUsers(places.map((place) => (isLocal(place) ? place : { ...place, node: undefined })));
+  // Where a storage may be shared without being marked so, a guest of any node may use its volumes.
+  // Limit: if that guest can't be read, such a volume is judged by the guests of its own node.
+  const guests = possibleUsers(
+    places.map((place) => (isNeverShared(place, definitions) ? place : { ...place, node: undefined })),
+  );
   const isLarge = guests.length > MAX_CONFIGS;
   const reuse = {
     ms: KEEP_GUESTS_MS,

@@ -96,6 +96,12 @@ test.each([
   expect(await unusedIn(lab, args)).toMatchObject({ listed: [], apart: 1 });
 });
 
+test("a node's ISO image says that another node's guest names the same id, also with node=", async () => {
+  const lab = labWith(['local:iso/a.iso'], {}, { config: { ide2: 'local:iso/a.iso,media=cdrom' } });
+  const { volumes } = await unusedIn(lab, { node: 'pve1', content: 'iso' });
+  expect(volumes).toMatchObject([{ node: 'pve1', flags: expect.arrayContaining([expect.stringContaining('pve2')]) }]);
+});
+
 test("a guest's unused disk is counted apart while it is locked, and an offline node isn't blamed", async () => {
   const lab = labWith([DISK], { config: { unused0: DISK, lock: 'backup' } });
   lab.offlineNodes.push('pve2');
