@@ -104,7 +104,7 @@ describe('list_recent_tasks and get_task', () => {
     const noon = await openHarness({ frozenClock: true });
     const lastDay = tableOf((await noon.call('list_recent_tasks', { state: 'failed', node: 'pve2', since: '24h' })).text);
     await noon.close();
-    expect(lastDay.map((r) => [r['type'], r['times']])).toEqual([
+    expect(lastDay.map((r) => [r['type'], r['in_a_row']])).toEqual([
       ['vzdump', String(nights.length)],
       ['vzstart', ''],
     ]);

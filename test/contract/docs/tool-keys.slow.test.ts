@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, it } from 'vitest';
 import { TOOL_INDEX } from '../../../src/server/tool-index.ts';
+import { periodColumns } from '../../../src/tools/backups/period-answer.ts';
 import { openHarness } from '../../support/harness.ts';
 
 /** The arguments that make a table the paged one, if the tool has several. */
@@ -32,7 +33,12 @@ it('finds the keys', () => {
 });
 
 it.each(offers)('$tool gives the further keys of $table', async ({ tool, table, fields }) => {
-  const args = { ...ARGUMENTS[`${tool} ${table}`], fields };
-  const { structured, text } = await harness.call(tool, args, { form: 'structured' });
-  expect(structured?.[table], text).toBeInstanceOf(Array);
+  // The keys about a period need `since=`, which rules out those about the present.
+  const ofPeriod = tool === 'check_backup_coverage' ? fields.filter((field) => field in periodColumns) : [];
+  const calls = [{ ...ARGUMENTS[`${tool} ${table}`], fields: fields.filter((field) => !ofPeriod.includes(field)) }];
+  if (ofPeriod.length > 0) calls.push({ since: '7d', fields: ofPeriod });
+  for (const args of calls) {
+    const { structured, text } = await harness.call(tool, args, { form: 'structured' });
+    expect(structured?.[table], text).toBeInstanceOf(Array);
+  }
 });

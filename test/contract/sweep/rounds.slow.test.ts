@@ -24,8 +24,9 @@ async function roundTrips(tool: string, args: Record<string, unknown>, options: 
 }
 
 test.each([
-  // It also reads the cluster's status, to notice a node whose own corosync is dead.
-  ['list_nodes', {}, 2, 2],
+  // It also reads the cluster's status, to notice a node whose own corosync is dead. The memory that is available then
+  // takes the release, and after that the size of each ZFS cache.
+  ['list_nodes', {}, 4, 4],
   // These read permissions, roles, the ACL and the resources anew, and a node gets three requests at a time.
   ['list_guests', {}, 2, 2],
   ['search_inventory', { query: 'web-01' }, 2, 2],
