@@ -6,11 +6,11 @@
 import type { Where } from '../../api/reading.ts';
 import { type Requirement, requirementText } from '../../api/requirement.ts';
 import type { GapReason } from '../../findings/health-run.ts';
-import { type CheckGap, standingOf } from '../engine/missing-data.ts';
+import { type CheckGap, isLeftToCheckHealth, standingOf } from '../engine/missing-data.ts';
 
 /** How saved reports spell each reason for skipping. Runs are compared by these words, so they must not change. */
 function savedSkipReason(gap: CheckGap): string | undefined {
-  const chosen = gap.cause === 'not-in-overview' ? 'spared' : gap.cause;
+  const chosen = isLeftToCheckHealth(gap) ? 'spared' : gap.cause;
   return { wanted: undefined, budget: 'budget', chosen, unobtainable: 'unable', inapplicable: 'asked' }[standingOf(gap)];
 }
 

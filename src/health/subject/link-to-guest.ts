@@ -23,7 +23,7 @@ const LINK_BY_AREA: Readonly<Partial<Record<Area, string>>> = {
   network: 'its network',
 };
 
-/** @param result a finding that `concerns` the subject */
+/** Says how a finding that `concerns` a guest reaches it. Returns undefined for the guest's own, and if the subject is no guest. */
 export function linkToGuest(result: CheckFinding, subject: Subject): string | undefined {
   const { guest, directDependencies } = subject;
   const { on, task } = result.finding;

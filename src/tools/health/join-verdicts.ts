@@ -11,7 +11,7 @@ import type { CheckFinding, CheckInfo } from '../../findings/check.ts';
 import { CHECK } from '../../findings/check-ids.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import type { FactName } from '../../health/all-facts.ts';
-import { type CheckGap, isInapplicable } from '../../health/engine/missing-data.ts';
+import { type CheckGap, isInapplicable, isLeftToCheckHealth } from '../../health/engine/missing-data.ts';
 import { toFactGaps } from '../../health/engine/to-fact-gaps.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import type { SubjectExamination } from '../../health/subject/examine-subject.ts';
@@ -76,8 +76,7 @@ function joinChecks(
   const getGuestGaps = [...getGuestResult.checkGaps, ...poolCheckGaps(getGuestResult)];
   // get_guest leaves the hard disks' SMART to check_health, which has read it if it checked the disks.
   const hasCheckedDisks = healthVerdict.run.some(({ id }) => id === CHECK.diskFailing);
-  const isFilled = ({ check, cause }: CheckGap): boolean =>
-    hasCheckedDisks && check.area === 'disks' && cause === 'not-in-overview';
+  const isFilled = (gap: CheckGap): boolean => hasCheckedDisks && gap.check.area === 'disks' && isLeftToCheckHealth(gap);
   const addedGaps = getGuestGaps.filter((gap) => isOnlyInGetGuest(gap.check) && !isInapplicable(gap) && !isFilled(gap));
   return {
     run: [...healthVerdict.run, ...addedChecks],

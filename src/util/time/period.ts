@@ -8,9 +8,14 @@ export function lengthOf({ from, to }: Period): number {
   return to - from;
 }
 
+/** The part of a period that lies within `limits`. If they lie apart, it ends before it begins. */
+export function clip({ from, to }: Period, limits: Period): Period {
+  return { from: Math.max(from, limits.from), to: Math.min(to, limits.to) };
+}
+
 /** The seconds that two periods share; negative if they lie apart. */
 export function overlapOf(a: Period, b: Period): number {
-  return Math.min(a.to, b.to) - Math.max(a.from, b.from);
+  return lengthOf(clip(a, b));
 }
 
 export function widened({ from, to }: Period, by: number): Period {

@@ -18,7 +18,7 @@ import { hasJobErrors } from '../../../pve/tasks/task-failure.ts';
 import { isMultiGuestBackup } from '../../../pve/tasks/task-types.ts';
 import { derive } from '../../../util/collections/derive.ts';
 import { unique } from '../../../util/collections/unique.ts';
-import { during, lengthOf, overlapOf, type Period } from '../../../util/time/period.ts';
+import { clip, during, lengthOf, overlapOf, type Period } from '../../../util/time/period.ts';
 import { DEFAULT_ALLOWED_AGE_S } from '../../../util/time/schedule.ts';
 import { readCreationTimesSince } from '../read-creation-times.ts';
 import { listPossibleClones } from './clones.ts';
@@ -164,10 +164,6 @@ export function tasksBeginAt(history: BackupHistory, node: string): number {
 
 function mapOldestStarts(newestFirst: readonly Task[]): ReadonlyMap<string, number | undefined> {
   return new Map(newestFirst.map(({ node, start }) => [node, start]));
-}
-
-function clip({ from, to }: Period, limits: Period): Period {
-  return { from: Math.max(from, limits.from), to: Math.min(to, limits.to) };
 }
 
 /** Returns the longest part of a period that none of the `covered` times touches. */
