@@ -164,8 +164,8 @@ export async function askToken(ui: Dialog, target: SetupTarget, initial = target
   });
   if (userOf(id) === 'root@pam') ui.warn('A root token can do far more than read. A token for a separate user is safer.');
   const wantsSystemLog = target.offersSystemLog && (await askAboutSystemLog(ui));
-  ui.show(target.commandsTitle, [...target.commands(id), ...(wantsSystemLog ? logGrantLines(id) : [])]);
   if (target.tokenNote !== undefined) ui.info(target.tokenNote);
+  ui.show(target.commandsTitle, [...target.commands(id), ...(wantsSystemLog ? logGrantLines(id) : [])]);
   ui.show('or in the web interface:', [...target.webSteps(id), ...(wantsSystemLog ? SYSTEM_LOG_WEB_STEPS : [])]);
   return { id, secret: await askSecret(ui), wantsSystemLog };
 }

@@ -95,3 +95,14 @@ test("cron's step says what to do without cron", () => {
   const machine = { platform: 'linux', home: '/home/jo', launch, settingsFile: '/home/jo/lab.env', curl: undefined };
   expect(scheduleSteps(machine, reportJob(machine))[0]?.title).toContain('docs/service.md');
 });
+
+test.each([
+  ['linux', '0 6'],
+  ['darwin', 'Hour'],
+  ['win32', '-At'],
+])("on %s, the step names the entry's part that sets the hour", (platform, part) => {
+  const launch = { command: 'node', args: [] };
+  const machine = { platform, home: '/home/jo', launch, settingsFile: '/home/jo/lab.env', curl: undefined };
+  const [{ title, lines }] = scheduleSteps(machine, reportJob(machine));
+  expect([title, lines.join()].map((text) => text.includes(part))).toEqual([true, true]);
+});

@@ -9,7 +9,7 @@ import { findOnPath, isOwnDockerImage, type Launch, ownLaunch, thisInstallation 
  * The machine that will run the report. A scheduler has neither the user's PATH nor their current folder, so all paths are
  * full ones.
  */
-interface Machine {
+export interface Machine {
   readonly platform: string;
   readonly home: string;
   readonly launch: Launch;
@@ -118,7 +118,7 @@ function cronSteps({ command, args, folder, name }: ReportJob): readonly Step[] 
 
 function cronStep(line: string): Step {
   return {
-    title: `For a daily report, run crontab -e, and add this line or replace your old one (without cron, use a user timer: see docs/service.md). The machine must be on at ${REPORT_HOUR}:00:`,
+    title: `For a daily report, run crontab -e, and add this line or replace your old one (without cron, use a user timer: see docs/service.md). The machine must be on at ${REPORT_HOUR}:00. For another time, change "0 ${REPORT_HOUR}", the minute and the hour:`,
     lines: [`0 ${REPORT_HOUR} * * * ${escapedForCron(line)}`],
   };
 }
@@ -146,8 +146,9 @@ function launchdSteps({ command, args, name }: ReportJob, home: string): readonl
   const unload = `launchctl bootout ${service} 2>/dev/null`;
   // macOS lets Terminal reach the local network and the Documents folder, but may deny both to a job.
   const runOnce = `${RUN_ONCE_ADVICE}. macOS may deny the job what it allows Terminal; errors go to ${log}:`;
+  const save = `For a report at ${REPORT_HOUR}:00, or when the Mac next wakes, save this as ${file}. For another time, change Hour:`;
   return [
-    { title: `For a report at ${REPORT_HOUR}:00, or when the Mac next wakes, save this as ${file}:`, lines: plist },
+    { title: save, lines: plist },
     { title: 'Then load it:', lines: [unload, `launchctl bootstrap gui/$(id -u) ${shellWord(file)}`] },
     { title: runOnce, lines: [`launchctl kickstart ${service}`] },
   ];
@@ -161,8 +162,9 @@ function windowsTaskSteps({ command, args, folder, name }: ReportJob): readonly 
     '$settings = New-ScheduledTaskSettingsSet -StartWhenAvailable -AllowStartIfOnBatteries -DontStopIfGoingOnBatteries',
     `Register-ScheduledTask -TaskName ${taskName} -Action $action -Trigger $trigger -Settings $settings -Force`,
   ];
+  const paste = `For a report at ${REPORT_HOUR}:00, while you are logged on, paste this into PowerShell. For another time, change -At:`;
   return [
-    { title: `For a report at ${REPORT_HOUR}:00, while you are logged on, paste this into PowerShell:`, lines: task },
+    { title: paste, lines: task },
     { title: `${RUN_ONCE_ADVICE}:`, lines: [`Start-ScheduledTask -TaskName ${taskName}`] },
   ];
 }

@@ -69,7 +69,7 @@ export const CLUSTER: SetupTarget = {
   suggestedToken: 'mcp@pve!assistant',
   offersSystemLog: true,
   commandsTitle: 'To create it in a root shell on any node (the third line prints the secret, once):',
-  tokenNote: `If your cluster's token policy demands an expiry, add --expire $(date -d '+1 year' +%s) to the third line.`,
+  tokenNote: `If your cluster's token policy demands an expiry, add --expire $(date -d '+1 year' +%s) to the third line below.`,
   commands: pveumLines,
   webSteps,
 };

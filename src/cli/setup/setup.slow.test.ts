@@ -77,6 +77,7 @@ async function visit(settings: string, answers = {}) {
     settings: read(FILE),
     requests: demo.requests.length - requestsBefore,
     shown: show.mock.calls.join(),
+    blocks: show.mock.calls.map(([, lines]) => lines),
     printed: print.mock.calls.join(),
     steps,
   };
@@ -341,4 +342,16 @@ test.each([
 
 test('with one address for several nodes, it advises running setup again', async () => {
   expect((await visit(cluster())).shown).toMatch(/only one address for 3 nodes.* setup/);
+});
+
+test('what is left to do comes last, after the entry for the scheduler', async () => {
+  const answers = { 'Do you want a daily': true, 'Where should messages': () => Promise.reject(new Cancelled()) };
+  const { blocks, shown, steps } = await visit(UNTESTED, answers);
+  expect(shown).toContain('--remind');
+  expect(blocks.at(-1)).toBe(steps);
+});
+
+test('it ends with the command for a report today, even without a daily one', async () => {
+  const { blocks } = await visit(UNTESTED);
+  expect(blocks.at(-2)).toEqual(['mcp-proxmox report --out report.html']);
 });

@@ -8,7 +8,7 @@ import { Cancelled, type Dialog, terminalDialog } from './dialog.ts';
 import { offerMessages, wantsDailyReport } from './offer-messages.ts';
 import { findOtherEntries, type OtherEntry } from './other-entries.ts';
 import { type ConfiguredClient, renewClients } from './renew-clients.ts';
-import { formatTestCommand, reportJob, scheduleSteps, thisMachine } from './schedule.ts';
+import { formatTestCommand, type Machine, reportJob, scheduleSteps, thisMachine } from './schedule.ts';
 import { listFileProblems, type SavedSetup, setUpConnections } from './set-up-connections.ts';
 import { CLUSTER } from './setup-targets.ts';
 
@@ -48,8 +48,14 @@ export async function runWizard(ui: Dialog, suggestedFile: string): Promise<Exit
   for (const { description } of otherEntries.filter(({ isBroken }) => !isBroken)) ui.info(description);
   showAdvice(ui, setup);
   const steps = [...listRemainingSteps(setup, clients, otherEntries, newClientSteps), ...(await listFileProblems(file))];
+  const machine = thisMachine(resolvePath(file, process.cwd()));
+  if (machine === undefined)
+    ui.info('The image has no scheduler. For a daily report, schedule it on the host: see docs/report.md.');
+  else {
+    await scheduleReport(ui, machine);
+    ui.show('For a report now, run this and open report.html:', [commandFor('report --out report.html', file)]);
+  }
   if (steps.length > 0) ui.show('Left to do:', steps);
-  await scheduleReport(ui, resolvePath(file, process.cwd()));
   ui.outro(`Then ask your assistant: ${target === CLUSTER ? 'how is my cluster doing?' : 'how are my backups doing?'}`);
   return EXIT.ok;
 }
@@ -104,13 +110,8 @@ function listRemainingSteps(
   return [...new Set(steps), ...newClientSteps];
 }
 
-/** Offers the daily report, and shows how to schedule it. `settingsFile` must be a full path. */
-async function scheduleReport(ui: Dialog, settingsFile: string): Promise<void> {
-  const machine = thisMachine(settingsFile);
-  if (machine === undefined) {
-    ui.info('The image has no scheduler. For a daily report, schedule it on the host: see docs/report.md.');
-    return;
-  }
+/** Offers the daily report, and shows how to schedule it. */
+async function scheduleReport(ui: Dialog, machine: Machine): Promise<void> {
   const job = reportJob(machine);
   if (!(await wantsDailyReport(ui, job))) {
     ui.info('For a daily report later, run setup again. For mail or Gotify, see docs/report.md.');

@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { logGrantLines } from '../../models/access/token-grants.ts';
 import { createTokenLines } from '../../models/backup-server/token-commands.ts';
+import { askToken } from './connect.ts';
 import { CLUSTER } from './setup-targets.ts';
 import { pveumLines, webSteps } from './token-steps.ts';
 
@@ -23,4 +24,18 @@ it('prints the same commands for a backup server as its guide', () => {
 it('suggests the same expiry as SETUP.md', () => {
   const [flag] = /--expire \$\(.*?\)/.exec(readFileSync('SETUP.md', 'utf8')) ?? [];
   expect(CLUSTER.tokenNote).toContain(flag);
+});
+
+it("shows the web interface's steps right after the commands, and the expiry before both", async () => {
+  const id = 'mcp@pve!assistant';
+  const print = vi.fn();
+  const ui = {
+    info: print,
+    show: (_, lines) => print(lines),
+    text: async () => id,
+    confirm: async () => false,
+    secret: async () => 'x',
+  };
+  await askToken(ui, CLUSTER);
+  expect(print.mock.calls.slice(-3)).toEqual([[CLUSTER.tokenNote], [pveumLines(id)], [webSteps(id)]]);
 });

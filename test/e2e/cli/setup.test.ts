@@ -162,11 +162,12 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     await t.expect('Another one?');
     t.type(ENTER);
     await t.expect('PROXMOX_HEALTH_SKIP=smart,storage-content');
-    await t.expect('Left to do:');
-    await t.expect('Restart Gemini CLI');
     await t.expect('on your phone');
     await takeDailyReport(t);
     await t.expect(`report --settings ${join(home, ENV_FILE)} --out ${join(home, 'mcp-proxmox.html')}`);
+    await t.expect('report --out report.html');
+    await t.expect('Left to do:');
+    await t.expect('Restart Gemini CLI');
     expect(await t.ended).toBe(0);
 
     const { id, secret } = demo.token('auditor');
@@ -256,9 +257,9 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     t.type(DOWN.repeat(2) + ENTER);
     await t.expect('Another one?');
     t.type(ENTER);
-    await t.expect('No client is configured yet');
     await t.expect('on your phone');
     t.type(END_OF_INPUT);
+    await t.expect('No client is configured yet');
     expect(await t.ended).toBe(0);
     expect(t.text()).not.toMatch(/default,logs|open-sesame/);
     const { id, secret } = demo.token('blind-one');

@@ -91,9 +91,9 @@ async function answerSetup(command: string): Promise<void> {
     t.type(DOWN.repeat(2) + ENTER);
     await t.expect('Configure a client?');
     t.type(ENTER);
-    await t.expect('Left to do:');
     await t.expect('on your phone');
     t.type(ENTER);
+    await t.expect('Left to do:');
     expect(await t.ended).toBe(0);
   } finally {
     t.kill();
