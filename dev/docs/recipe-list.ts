@@ -18,7 +18,6 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
       { ask: 'How is my cluster doing?', calls: one('get_cluster_overview') },
       { ask: 'What should I look at today?', calls: one('check_health') },
       { ask: 'Is a node down, or short of memory?', calls: one('list_nodes') },
-      { ask: 'How many physical cores must we license?', calls: one('list_nodes', { fields: ['sockets', 'physical_cores'] }) },
       { ask: 'How busy was pve1 over the last 24 hours?', calls: one('get_metrics', { node: 'pve1', timeframe: 'day' }) },
       {
         ask: 'Is there room for all guests if a node fails, and when will the disks be full?',
@@ -67,7 +66,6 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
         note: "If the token can't list backups, the tool reads task logs.",
         calls: one('check_backup_coverage'),
       },
-      { ask: 'Did every VM get its backup each night last month?', calls: one('check_backup_coverage', { since: '30d' }) },
       {
         ask: 'What do the backup jobs cover?',
         calls: one('list_backup_jobs'),
@@ -80,7 +78,6 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
         ask: 'What is on a storage?',
         calls: one('list_storage_content', { storage: 'local', node: 'pve1' }),
       },
-      { ask: 'What can I delete to win space?', calls: one('list_storage_content', { unused: true }) },
       { ask: 'Are the disks healthy?', calls: one('list_node_disks', { node: 'pve1' }) },
     ],
     'What happened': [
@@ -117,8 +114,30 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
         calls: one('get_firewall_rules', { name: 'web-01', sections: ['rules', 'groups'] }),
       },
       { ask: 'Who is allowed to do what?', calls: one('review_access') },
-      { ask: 'Has anyone tried to break in?', calls: one('review_access', { list: 'logins' }) },
       { ask: 'What can my token see, and which privileges is it missing?', calls: one('check_token_access') },
+    ],
+    'Audits and clean-ups': [
+      {
+        ask: 'How many physical cores must we license, and when do the subscriptions end?',
+        note: "The first line adds up the cores and sockets. An offline node's are unknown.",
+        calls: one('list_nodes', { fields: ['sockets', 'physical_cores', 'subscription', 'subscription_ends'] }),
+      },
+      {
+        ask: 'What can I delete to win space?',
+        note: 'Ask while all nodes are online, and [check each volume](tools/list_storage_content.md#what-no-guest-uses) before you delete it. The demo has a node offline, so it only gives counts.',
+        calls: one('list_storage_content', { unused: true }),
+      },
+      {
+        ask: 'Did every VM get its backup each night last month?',
+        note: 'A `longest_gap` of about `1 d` means [every night](backups.md#did-the-backups-run-every-night). For a spreadsheet, add `--output csv --table guests`.',
+        calls: one('check_backup_coverage', { since: '30d' }),
+      },
+      {
+        ask: 'Has anyone tried to break in?',
+        note: 'Needs Sys.Syslog. For each address, `failed` counts its failed attempts, and `succeeded` its SSH logins.',
+        as: 'logs',
+        calls: one('review_access', { list: 'logins', since: '7d' }),
+      },
     ],
     'High availability, Ceph, hardware, maintenance': [
       { ask: 'What is HA doing?', calls: one('get_ha_status') },

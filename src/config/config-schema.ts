@@ -170,12 +170,7 @@ export const fileSchema = z.strictObject({
     .max(MAX_ANSWER_CHARS.max)
     .optional()
     .describe('Maximum answer length in characters.'),
-  logExcerpts: z
-    .boolean()
-    .optional()
-    .describe(
-      "Set to false to quote no logs. Health checks and the report then don't read the journal, and miss faults such as a degraded RAID array.",
-    ),
+  logExcerpts: z.boolean().optional().describe('Set to false to quote no logs, as with PROXMOX_LOG_EXCERPTS=false.'),
   notes: z
     .boolean()
     .optional()

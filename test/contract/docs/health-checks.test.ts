@@ -1,12 +1,8 @@
 import { test } from 'vitest';
-import { healthChecksPage, healthRequestsPage } from '../../../dev/docs/write-health-checks.ts';
+import { healthChecksPage } from '../../../dev/docs/write-health-checks.ts';
 import { healthChecks } from '../../../src/health/all-checks.ts';
 import { keepFile } from './keep.ts';
 
 test('docs/health-checks.md is up to date', () => {
   keepFile('docs/health-checks.md', healthChecksPage(healthChecks));
-});
-
-test('dev/health-requests.md is up to date', () => {
-  keepFile('dev/health-requests.md', healthRequestsPage());
 });
