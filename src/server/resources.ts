@@ -16,6 +16,7 @@ import type { Tool } from '../toolkit/define-tool.ts';
 import { runTool, type ToolOutcome } from '../toolkit/run-tool.ts';
 import { toolsOf } from '../tools/catalog.ts';
 import { LIMIT_MS } from '../util/time/limits.ts';
+import { decodeSegment } from '../util/words/decode-segment.ts';
 import { callerLimits } from './caller-limits.ts';
 import type { Runtime } from './runtime.ts';
 
@@ -145,7 +146,7 @@ export async function readResource(
   for (const { family, tool } of enabledFamilies(runtime)) {
     const match = family.pattern.exec(uri);
     if (match === null) continue;
-    const args = family.variable === undefined ? {} : { [family.variable]: decode(match[1] ?? '') };
+    const args = family.variable === undefined ? {} : { [family.variable]: decodeSegment(match[1] ?? '') };
     const sessions = [session, ...runtime.backupServers()];
     const maxChars = runtime.settings.maxAnswerChars;
     const limits = callerLimits(runtime, session.name);
@@ -200,13 +201,4 @@ async function tryReadInventory(
 
 function fillTemplate(template: string, value: string): string {
   return template.replace(/\{[^}]+\}/, encodeURIComponent(value));
-}
-
-function decode(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    // The encoding is invalid, so use the raw text. The tool will reject it if nothing has that name.
-    return text;
-  }
 }

@@ -28,10 +28,8 @@ const RISKS = [
 ] as const;
 
 function describeWorstRisk(nodes: readonly Row[]): string | undefined {
-  for (const [column, values, words] of RISKS) {
-    if (nodes.some((row) => values.some((value) => row[column] === value))) return words;
-  }
-  return undefined;
+  const [, , words] = RISKS.find(([column, values]) => nodes.some((row) => values.some((value) => row[column] === value))) ?? [];
+  return words;
 }
 
 function describeNodeFailure(row: Row): string {

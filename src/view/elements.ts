@@ -20,3 +20,9 @@ export function footnote(...content: readonly Child[]): Element {
 export function foldedUnder(summary: string, ...content: readonly Child[]): Element {
   return h('details.fold', h('summary', summary), content);
 }
+
+/** Draws the first entries with `list`, and folds the others. */
+export function listWithFold<T>(entries: readonly T[], maxUnfolded: number, list: (group: readonly T[]) => Child): Child {
+  const overflow = entries.slice(maxUnfolded);
+  return [list(entries.slice(0, maxUnfolded)), overflow.length > 0 && foldedUnder(`${overflow.length} more`, list(overflow))];
+}

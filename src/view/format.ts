@@ -56,8 +56,7 @@ export function byName(a: string, b: string): number {
 
 /** Sorts `true` before `false`. */
 export function trueFirst(a: boolean, b: boolean): number {
-  if (a === b) return 0;
-  return a ? -1 : 1;
+  return Number(b) - Number(a);
 }
 
 /** Turns a key or an enum value into words: `no-job` becomes `No job`. */

@@ -1,14 +1,15 @@
 /** The chat cards of get_guest, for one guest or several. */
 
+import { formatBytes } from '../answer/units.ts';
 import { createAlarmLookup } from './alarms.ts';
 import { type Answer, number, type Row, record, rows, text } from './answers.ts';
 import { muted } from './elements.ts';
 import { latelyPart } from './events.ts';
-import { bytesCell, DRAWN_SECTIONS, guestHeaderFacts, guestParts } from './guest-view.ts';
+import { DRAWN_SECTIONS, guestHeaderFacts, guestParts } from './guest-view.ts';
 import { answerHeader } from './header.ts';
 import { bar, drawNotes, filterLabels, link, links, part, route, type ViewContext } from './parts.ts';
 import { labelledValues, plainParts } from './plain-parts.ts';
-import { percent, table, usageBarColumns } from './table.ts';
+import { formatted, percent, table, usageBarColumns } from './table.ts';
 import { type Child, h } from './tree.ts';
 
 function sectionsFilter(answer: Answer): Child {
@@ -46,7 +47,7 @@ function fileSystemsPart(context: ViewContext, fileSystems: readonly Row[]): Chi
     [
       ['File system', (row) => [text(row, 'mount'), ' ', muted(text(row, 'type'))]],
       ...usageBarColumns('Used', 'used_pct'),
-      ['Size', (row) => bytesCell(row, 'size_bytes'), 'number'],
+      ['Size', (row) => formatted(row, 'size_bytes', formatBytes) ?? '?', 'number'],
     ],
     sorted,
   );

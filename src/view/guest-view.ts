@@ -27,7 +27,7 @@ import { drawHeader } from './header.ts';
 import { type Frame, guestIncidents, incidentsQuestion } from './incidents-view.ts';
 import { periodOf, seriesPanels } from './metrics-view.ts';
 import { link, part, partOrPlaceholder, placeholderPart, placeholderTitle, route, type ViewContext } from './parts.ts';
-import { table } from './table.ts';
+import { formatted, table } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
 
 export function guestQuestions(vmid: number, frame: Frame): Readonly<Record<string, Question>> {
@@ -103,11 +103,6 @@ export function guestParts(context: ViewContext, answer: Answer, alarms: Alarms)
   return [disksPart, pendingPart, networkPart, snapshotsPart].map((draw) => draw(context, answer, alarms));
 }
 
-export function bytesCell(row: Row, key: string): Child {
-  const value = number(row, key);
-  return value === undefined ? '?' : formatBytes(value);
-}
-
 function disksPart(context: ViewContext, answer: Answer, alarms: Alarms): Child {
   const level = (disk: Row) => alarms('backup', text(record(answer['subject']), 'id'), text(disk, 'key'));
   const disks = rows(answer, 'disks').filter((row) => text(row, 'kind') !== 'cdrom');
@@ -125,7 +120,7 @@ function disksPart(context: ViewContext, answer: Answer, alarms: Alarms): Child 
       [
         ['Disk', (row) => text(row, 'key'), 'unbroken'],
         ['Storage', (row) => text(row, 'storage') ?? text(row, 'volume'), 'wraps'],
-        ['Size', (row) => bytesCell(row, 'size_bytes'), 'number'],
+        ['Size', (row) => formatted(row, 'size_bytes', formatBytes) ?? '?', 'number'],
         ['', (row) => row['backup'] === false && h('b', { class: level(row) }, 'excluded'), 'number'],
       ],
       disks,
@@ -217,14 +212,13 @@ function snapshotsPart(context: ViewContext, answer: Answer): Child {
     table(
       [
         ['', (row) => text(row, 'name')],
-        ['', (row) => ago(row, 'time', answer), 'number'],
+        ['', (row) => ago(time(row, 'time'), answer), 'number'],
       ],
       snapshots,
     ),
   );
 }
 
-function ago(row: Row, key: string, answer: Answer): string {
-  const at = time(row, key);
+function ago(at: number | undefined, answer: Answer): string {
   return at === undefined ? '?' : `${formatDuration((time(answer, 'as_of') ?? at) - at)} ago`;
 }

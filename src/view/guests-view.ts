@@ -36,7 +36,7 @@ import {
   type ViewContext,
 } from './parts.ts';
 import { HEALTH_QUESTIONS, severityOf } from './problems.ts';
-import { type Column, percent, table, usageBarColumns } from './table.ts';
+import { type Column, formatted, percent, table, usageBarColumns } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
 
 /** The rest can be found by filtering. */
@@ -189,11 +189,6 @@ function isRunning(guest: Row): boolean {
 
 function isOff(guest: Row): boolean {
   return guest['status'] === 'stopped' || guest['status'] === 'template';
-}
-
-function formatted(row: Row, key: string, format: (value: number) => string): Child {
-  const value = number(row, key);
-  return value !== undefined && format(value);
 }
 
 /**

@@ -16,7 +16,7 @@ import {
   texts,
   time,
 } from './answers.ts';
-import { foldedUnder, footnote, muted } from './elements.ts';
+import { foldedUnder, footnote, listWithFold, muted } from './elements.ts';
 import { latelyPart } from './events.ts';
 import { count, shortTime } from './format.ts';
 import { drawHeader } from './header.ts';
@@ -158,11 +158,6 @@ function drawTimeline(context: ViewContext, answer: Answer, maxUnfolded: number,
         eventList(looseEvents.toReversed()),
       ),
   ];
-}
-
-function listWithFold(entries: readonly Row[], maxUnfolded: number, list: (group: readonly Row[]) => Child): Child {
-  const overflow = entries.slice(maxUnfolded);
-  return [list(entries.slice(0, maxUnfolded)), overflow.length > 0 && foldedUnder(`${overflow.length} more`, list(overflow))];
 }
 
 function lastTime(incident: Row): number {

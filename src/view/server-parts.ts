@@ -6,7 +6,7 @@ import { type Answer, emptyMessage, number, type Reply, type Row, rows, text, ti
 import { muted } from './elements.ts';
 import { age, count, plainWords } from './format.ts';
 import { part, partOrPlaceholder, type ViewContext } from './parts.ts';
-import { type Column, table, usageBarColumns } from './table.ts';
+import { type Column, formatted, table, usageBarColumns } from './table.ts';
 import { type Child, h } from './tree.ts';
 
 const MAX_JOBS = 8;
@@ -57,11 +57,7 @@ export function groupsPart(context: ViewContext, reply: Reply): Child {
         ['Last usable', (row) => ageOf(row, 'last_usable', answer), 'number'],
         ['Verified', (row) => muted(text(row, 'usable_verified')), 'from-medium'],
         ['Snapshots', (row) => number(row, 'snapshots'), 'number.from-medium'],
-        [
-          'Size',
-          (row) => number(row, 'size_bytes') !== undefined && formatBytes(number(row, 'size_bytes') ?? 0),
-          'number.from-medium',
-        ],
+        ['Size', (row) => formatted(row, 'size_bytes', formatBytes), 'number.from-medium'],
       ],
       groups,
       MAX_GROUPS,

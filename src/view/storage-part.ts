@@ -5,7 +5,7 @@ import { answerOf, emptyMessage, items, number, type Replies, type Row, record, 
 import { muted } from './elements.ts';
 import { roughDuration, trueFirst } from './format.ts';
 import { bar, link, part, placeholderPart, route, type ViewContext } from './parts.ts';
-import { table, usageBarColumns } from './table.ts';
+import { formatted, table, usageBarColumns } from './table.ts';
 import { type Child, h } from './tree.ts';
 
 const MAX_ROWS = 8;
@@ -39,7 +39,7 @@ export function storagePart(context: ViewContext, replies: Replies, alarms: Alar
           (row) => [storageLabel(context, row), failsWrites(row) && [' ', h('b', { class: level(row) }, text(row, 'state'))]],
         ],
         ...usageBarColumns('Used', 'used_pct', { level }),
-        ['Free', freeText, 'number.from-medium'],
+        ['Free', (row) => formatted(row, 'free_bytes', formatBytes) ?? '–', 'number.from-medium'],
         [
           'Full in',
           (row) =>
@@ -74,11 +74,6 @@ function byUrgency(a: Row, b: Row): number {
 
 function failsWrites(row: Row): boolean {
   return row['state'] === 'unwritable' || row['state'] === 'impaired';
-}
-
-function freeText(row: Row): string {
-  const free = number(row, 'free_bytes');
-  return free === undefined ? '–' : formatBytes(free);
 }
 
 /** Equal figures on the same host are taken to mean the same file system. */

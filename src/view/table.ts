@@ -67,3 +67,9 @@ export function usageBarColumns(
     ['', (row) => on(row) && h('span', { class: level(row) }, percent(number(row, key))), 'percent'],
   ];
 }
+
+/** Formats the number under `key`, if there is one. */
+export function formatted(row: Row, key: string, format: (value: number) => string): string | undefined {
+  const value = number(row, key);
+  return value === undefined ? undefined : format(value);
+}

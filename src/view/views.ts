@@ -1,3 +1,4 @@
+import { decodeSegment } from '../util/words/decode-segment.ts';
 import { notFoundSentence, type RepliesTo } from './answers.ts';
 import { backupQuestions, drawBackups } from './backups-view.ts';
 import { CAPACITY_QUESTIONS } from './capacity-parts.ts';
@@ -85,12 +86,4 @@ function findView(address: string, about: About, repliesTo: RepliesTo): View {
 
 function noSuchGuest(id: string): View {
   return { questions: {}, draw: (context) => drawNotFound(context, `There is no guest "${id}". An ID is a number from 100 up.`) };
-}
-
-function decodeSegment(part: string): string {
-  try {
-    return decodeURIComponent(part);
-  } catch {
-    return part;
-  }
 }
