@@ -11,7 +11,7 @@ import { type Child, toHtml, toText } from './tree.ts';
 import { viewAt } from './views.ts';
 
 const day = (date: number): string => `2026-11-${date}T00:00:00Z`;
-const period = { from: day(20), to: day(30), is_whole: true };
+const period = { from: day(20), to: day(30) };
 const nodes = columns({ node: 'pve1', journal: 'read' });
 const crash = {
   id: 1,
@@ -115,7 +115,7 @@ test("a saved report doesn't offer the week, which it doesn't hold", () => {
 });
 
 test('only a week that was read in full looks quiet', () => {
-  const readAs = (node: Answer) => pageOf({ period: { ...period, is_whole: false }, nodes: columns({ node: 'pve1', ...node }) });
+  const readAs = (node: Answer) => pageOf({ period, nodes: columns({ node: 'pve1', ...node }) });
   const quiet = pageOf({ period, nodes });
   const others = [{ journal: 'unread' }, { journal: 'offline' }, { journal: 'partly', journal_from: day(24) }].map(readAs);
   expect([quiet, ...others].map(hatchedIn)).toEqual([[], ['100%'], ['100%'], ['40%']]);
@@ -148,7 +148,7 @@ test.each<[string, HarnessOptions, number]>([
     [age, HOUR].map((ago) => [ago, 'pvestatd[1]: status update time (5 seconds)']),
   );
   expect(rows(week, 'nodes')).toMatchObject([{ node: 'pve1', journal }]);
-  expect(record(week['period'])['is_whole']).toBe(journal === 'read');
+
   expect(titleOf(pageOf(week))).toBe(`The last 7 days: ${record(week['period'])['title']}`);
 });
 

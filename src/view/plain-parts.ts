@@ -15,7 +15,7 @@ const MAX_ROWS = 50;
 const SKIPPED_KEYS = [
   'headline',
   ...['as_of', 'summary', 'subject', 'asked', 'coverage', 'coverage_why', 'problems', 'hidden', 'notes', 'cursor', 'redacted'],
-  ...['verdict', 'counts', 'incomplete_checks', 'judged', 'not_judged', 'causes', 'troubles', 'details', 'accepted', 'unseen'],
+  ...['verdict', 'counts', 'incomplete_checks', 'troubles', 'details', 'accepted', 'unseen'],
   ...['datastores', 'server_jobs', 'server_hosts', 'server_groups', 'by_design'],
 ];
 

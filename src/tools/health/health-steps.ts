@@ -8,24 +8,19 @@
 
 import { stepsForOutages } from '../../answer/headline-gaps.ts';
 import { adviceFor } from '../../findings/advice.ts';
-import type { Problem } from '../../findings/causes.ts';
 import type { RankedFinding } from '../../findings/check.ts';
-import type { FindingGroup } from '../../findings/groups.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { namesChecks } from '../../health/run/select-checks.ts';
 import { mentionsTool, type Words } from '../../util/words/phrase.ts';
 import { detailsCallFor, explainingCallFor, optionalSteps, worstCause } from '../common/details-call.ts';
 import { beginsWithStepFor, canFollow } from './first-step.ts';
 import type { Outcome } from './gap-sentences.ts';
-import { leadingProblem, type Question } from './headline.ts';
+import { leadingProblem, type Problems, type Question } from './headline.ts';
 
 export interface StepOptions extends Question {
   /** The steps to suggest last. */
   readonly next: readonly Words[];
 }
-
-/** Worst first. A problem is a finding together with those that it causes. */
-type Problems = readonly FindingGroup<Problem>[];
 
 export function suggestHealthSteps({ verdict, outages }: Outcome, problems: Problems, options: StepOptions): readonly Words[] {
   const { forOutages, forLaggingData } = stepsForOutages(outages);

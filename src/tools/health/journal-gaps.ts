@@ -9,6 +9,7 @@ import type { Check } from '../../health/engine/define-check.ts';
 import type { Examination } from '../../health/run/examine.ts';
 import { type CheckSelection, namesChecks } from '../../health/run/select-checks.ts';
 import type { Call } from '../../pve/api/call.ts';
+import { checkGapRows } from './unseen-rows.ts';
 
 /** Returns why this call can't read the journal, if its checks would have read it. */
 function whyNoJournal({ facts }: Examination): string | undefined {
@@ -29,8 +30,8 @@ export function journalGaps(call: Call, examination: Examination): Gaps {
   return notCheckedGaps({ what: 'the journal', isOfToken: call.journal === 'allowed' });
 }
 
-/** Reports an unread journal in the view's table of what wasn't checked. */
-export function journalGapRows(examination: Examination) {
+/** Returns the view's table of what wasn't checked: the checks' gaps, and an unread journal. */
+export function unseenRows(examination: Examination) {
   const why = whyNoJournal(examination);
-  return why === undefined ? [] : [{ what: ['the journal'], why, by_design: true }];
+  return [...checkGapRows(examination.verdict), ...(why === undefined ? [] : [{ what: ['the journal'], why, by_design: true }])];
 }

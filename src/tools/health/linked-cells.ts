@@ -12,8 +12,9 @@ import { MAX_CELL_CHARS } from '../../answer/text-sections.ts';
 import { shortList } from '../../answer/units.ts';
 import { type Problem, relationsOf } from '../../findings/causes.ts';
 import { type RankedFinding, shortId } from '../../findings/check.ts';
+import type { Labeller } from '../../findings/current-findings.ts';
 import { evidenceByObject } from '../../findings/evidence.ts';
-import { type FindingTarget, titleOf } from '../../findings/finding.ts';
+import { titleOf } from '../../findings/finding.ts';
 import { whatHappened, whatHappenedTo } from '../../findings/titles.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
@@ -24,10 +25,8 @@ import { fitInCell } from './evidence-cells.ts';
 const MAX_INLINE_EVIDENCE_CHARS = 80;
 const MAX_NAMES = 3;
 
-type LabelOf = (object: FindingTarget) => string;
-
 /** @param cellChars how long each cell should be at most */
-export function linkedCells(rowProblems: readonly Problem[], labelOf: LabelOf, cellChars: number) {
+export function linkedCells(rowProblems: readonly Problem[], labelOf: Labeller, cellChars: number) {
   const relations = rowProblems.map(relationsOf);
   const causes = relations.flatMap(({ causes }) => causes);
   const effects = relations.flatMap(({ effects }) => effects);
@@ -47,7 +46,7 @@ function statementOf(result: RankedFinding): string {
 }
 
 /** Words each cause with its check, its object and its evidence: `D01 Disk failing: pve1 /dev/sdb (SMART says FAILED!, ...)`. */
-function causeTexts(causes: readonly RankedFinding[], labelOf: LabelOf): readonly string[] {
+function causeTexts(causes: readonly RankedFinding[], labelOf: Labeller): readonly string[] {
   return [...groupBy(causes, ({ check }) => check)].flatMap(([check, group]) =>
     evidenceByObject(group.map(({ finding }) => finding)).map(
       ({ on, evidence }) => `${shortId(check)} ${whatHappenedTo(group)}: ${labelOf(on)} (${evidence})`,

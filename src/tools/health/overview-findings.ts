@@ -8,10 +8,9 @@
 
 import { MAX_CELL_CHARS } from '../../answer/text-sections.ts';
 import { counted } from '../../answer/units.ts';
-import type { Problem } from '../../findings/causes.ts';
-import type { FindingGroup } from '../../findings/groups.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { CELL_LIMITS, type FindingRow, type RowContext, textRows } from './finding-rows.ts';
+import type { Problems } from './headline.ts';
 import { longestThatFits, type Version } from './longest-that-fits.ts';
 import { type Overview, overviewOutput } from './overview-output.ts';
 
@@ -24,8 +23,6 @@ const MIN_ROWS = 3;
 /** More than this many never fit. */
 const MAX_ROWS = 24;
 
-/** One row each, most urgent first. A problem is a finding together with those that it causes. */
-type Problems = readonly FindingGroup<Problem>[];
 /** The overview with one possible table of findings. */
 type OverviewVersion = Version<typeof overviewOutput>;
 

@@ -12,7 +12,6 @@ import { viewTables } from './view-tables.ts';
 export const overviewOutput = {
   counts: record(alarmCountsColumns),
   findings: table({ ...findingColumns, id: extra(text()) }),
-  incomplete_checks: table({ checks: extra(text()), nodes: extra(list()), run: extra(text()), why: extra(text()) }),
   nodes: table({
     node: text(),
     status: text(),

@@ -4,8 +4,6 @@
  */
 
 import { stepsForOutages } from '../../answer/headline-gaps.ts';
-import type { Problem } from '../../findings/causes.ts';
-import type { FindingGroup } from '../../findings/groups.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import { guestsToScan } from '../../health/engine/guests-in-scope.ts';
 import { isLeftToCheckHealth, sparesLargeCluster } from '../../health/engine/missing-data.ts';
@@ -16,6 +14,7 @@ import { detailsCallFor, explainingCallFor, optionalSteps, worstCause } from '..
 import { nameSkippedData, stepToFullCheck } from '../common/quick-check.ts';
 import { stepToDeepCheck } from './continuation.ts';
 import { beginsWithStepFor, canFollow } from './first-step.ts';
+import type { Problems } from './headline.ts';
 import { lateSteps } from './late-steps.ts';
 
 const JOURNAL_STEP = suggestCall(
@@ -23,9 +22,6 @@ const JOURNAL_STEP = suggestCall(
   { since: '24h' },
   'shows unusual journal lines, if something still seems wrong.',
 );
-
-/** Warnings and worse, most urgent first. A problem is a finding together with those that it causes. */
-type Problems = readonly FindingGroup<Problem>[];
 
 export function suggestOverviewSteps(call: Call, examination: Examination, problems: Problems): readonly Words[] {
   const { forOutages, forLaggingData } = stepsForOutages(examination.outages);

@@ -1,7 +1,6 @@
 /** How much of its period a timeline has read, so that the view can tell a quiet node from an unread one. */
 
-import { bool, extra, list, record, table, text, time } from '../../answer/spec.ts';
-import { coverageOf, type Gaps } from '../../api/reading.ts';
+import { extra, list, record, table, text, time } from '../../answer/spec.ts';
 import type { Inventory } from '../../pve/inventory/inventory.ts';
 import type { TimelineQuery, TimelineSources } from './read-sources.ts';
 
@@ -9,7 +8,7 @@ export const whatWasReadOutput = {
   period: record({
     from: extra(time()),
     to: extra(time()),
-    is_whole: extra(bool('whether every source was read in full')),
+
     notes: extra(list()),
     title: extra(text('what happened, in a sentence')),
   }),
@@ -17,11 +16,11 @@ export const whatWasReadOutput = {
 };
 
 export function whatWasRead(
-  { digests, hosts, moreTasks }: TimelineSources,
+  { digests, hosts }: TimelineSources,
   inventory: Inventory,
   query: TimelineQuery,
-  gaps: Gaps,
-  words: { readonly title?: string; readonly notes?: readonly string[] } = {},
+
+  words: { readonly title: string; readonly notes: readonly string[] },
 ) {
   const onlyNode = query.node ?? query.guest?.node;
   const inScope = inventory.nodes.filter(({ node }) => onlyNode === undefined || node === onlyNode || hosts.includes(node));
@@ -30,7 +29,6 @@ export function whatWasRead(
     if (digest === undefined) return { node, journal: status === 'offline' ? 'offline' : 'unread' };
     return { node, journal: digest.isWhole && digest.from <= query.from ? 'read' : 'partly', journal_from: digest.from };
   });
-  const hasGaps = coverageOf(gaps) !== 'complete' || moreTasks;
-  const isWhole = !hasGaps && nodes.every(({ journal }) => journal === 'read');
-  return { period: { from: query.from, to: query.to, is_whole: isWhole, ...words }, nodes };
+
+  return { period: { from: query.from, to: query.to, ...words }, nodes };
 }
