@@ -10,6 +10,7 @@
  */
 
 import { byText } from '../api/lenient.ts';
+import { nonEmpty } from '../util/collections/non-empty.ts';
 import { type ClusterData, labelRow } from './cluster-rows.ts';
 import { inOrder, pageOf } from './page.ts';
 import type { Row } from './sections.ts';
@@ -70,17 +71,12 @@ function mergeFullyRead(perCluster: readonly ClusterData<Paged<Row>>[], { after,
  */
 function mergePartlyRead(perCluster: readonly ClusterData<Paged<Row>>[]): Paged<Row> {
   const keyByRow = new Map<Row, SortKey>();
-  let earliestEnd: { readonly after: SortKey; readonly why: string } | undefined;
   for (const { cluster, data } of perCluster) {
     for (const row of data.rows) keyByRow.set(labelRow(cluster, row), [...data.key(row), clusterKeyPart(cluster)]);
-    const end = findStopPosition(cluster, data);
-    if (end !== undefined && (earliestEnd === undefined || compareSortKeys(end.after, earliestEnd.after) < 0)) earliestEnd = end;
   }
-  return {
-    rows: [...keyByRow.keys()],
-    key: (row) => keyByRow.get(row) ?? [],
-    ...(earliestEnd === undefined ? {} : { unfinished: earliestEnd }),
-  };
+  const ends = perCluster.flatMap(({ cluster, data }) => findStopPosition(cluster, data) ?? []);
+  const [earliestEnd] = ends.sort((a, b) => compareSortKeys(a.after, b.after));
+  return { rows: [...keyByRow.keys()], key: (row) => keyByRow.get(row) ?? [], unfinished: earliestEnd };
 }
 
 /** If a cluster was only partly read, returns the position where reading stopped, as a sort key for the merged table. */
@@ -117,13 +113,9 @@ export function resumeAt(after: SortKey | undefined, cluster: string): SortKey |
   const rowKey = after.slice(0, clusterIndex);
   const order = byText(clusterKeyPart(cluster), cursorCluster);
   // The cursor is in this very cluster, so its sequence number still applies.
-  if (order === 0) return undefinedIfEmpty([...rowKey, ...after.slice(clusterIndex + 1)]);
+  if (order === 0) return nonEmpty([...rowKey, ...after.slice(clusterIndex + 1)]);
   const hasShownItsRow = order < 0;
-  return undefinedIfEmpty(hasShownItsRow ? rowKey : justBefore(rowKey));
-}
-
-function undefinedIfEmpty(key: SortKey): SortKey | undefined {
-  return key.length === 0 ? undefined : key;
+  return nonEmpty(hasShownItsRow ? rowKey : justBefore(rowKey));
 }
 
 /** Lengths at which a string is certain to be short enough for `foldKey` to leave it as it is. */

@@ -25,7 +25,7 @@ describe('sparkline', () => {
 
 describe('digest', () => {
   it('computes every statistic for a straight line', () => {
-    expect(digest([1, 2, 3, 4, 5])).toEqual({ count: 5, gaps: 0, min: 1, avg: 3, p95: 5, max: 5, first: 1, last: 5, trend: 1 });
+    expect(digest([1, 2, 3, 4, 5])).toEqual({ count: 5, gaps: 0, min: 1, avg: 3, p95: 5, max: 5, last: 5, trend: 1 });
   });
 
   it('counts gaps as time steps, not as values', () => {
@@ -36,7 +36,6 @@ describe('digest', () => {
       avg: 4,
       p95: 6,
       max: 6,
-      first: 2,
       last: 6,
       trend: 2,
     });
@@ -48,7 +47,7 @@ describe('digest', () => {
   });
 
   it('reports no trend for a single value', () => {
-    expect(digest([7])).toEqual({ count: 1, gaps: 0, min: 7, avg: 7, p95: 7, max: 7, first: 7, last: 7 });
+    expect(digest([7])).toEqual({ count: 1, gaps: 0, min: 7, avg: 7, p95: 7, max: 7, last: 7 });
   });
 
   it('uses the nearest rank as p95', () => {

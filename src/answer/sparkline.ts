@@ -48,7 +48,7 @@ export interface Digest {
   /** 95th percentile of the known values (nearest-rank method). */
   readonly p95?: number;
   readonly max?: number;
-  readonly first?: number;
+
   readonly last?: number;
   /** Slope of the least-squares fit, per step of the series; needs two known values. */
   readonly trend?: number;
@@ -62,17 +62,17 @@ export function digest(values: Series): Digest {
   });
   const count = points.length;
   const gaps = values.length - count;
-  const first = points[0]?.value;
+
   const last = points[count - 1]?.value;
-  if (first === undefined || last === undefined) return { count, gaps };
+  if (last === undefined) return { count, gaps };
   const sorted = points.map((point) => point.value).sort((a, b) => a - b);
-  const min = sorted[0] ?? first;
-  const max = sorted[count - 1] ?? first;
+  const min = sorted[0] ?? last;
+  const max = sorted[count - 1] ?? last;
   const mean = sorted.reduce((sum, value) => sum + value / count, 0);
   // Rounding must not move the average outside the range of values.
   const avg = Math.min(Math.max(mean, min), max);
   const p95 = sorted[Math.ceil(count * 0.95) - 1] ?? max;
-  const numbers = { count, gaps, min, avg, p95, max, first, last };
+  const numbers = { count, gaps, min, avg, p95, max, last };
   const middle = points.reduce((sum, point) => sum + point.at / count, 0);
   let covariance = 0;
   let variance = 0;

@@ -17,7 +17,7 @@ import { isHarmful } from '../../pve/tasks/survived-errors.ts';
  */
 export function backupProblemReason(coverage: GuestCoverage, restorable: Restorable): string | undefined {
   const { state, isRecent: isOnSchedule } = coverage;
-  if (state === 'incomplete') return describeExcludedVolumes(coverage);
+  if (state === 'incomplete') return lossText(coverage.leftOut);
   const isOnScheduleButUnconfirmed = isOnSchedule && state === 'hidden';
   if (state === 'doubtful' || isOnScheduleButUnconfirmed) return whyDoubtful(coverage);
   if (restorable !== 'fresh') return whyMissingOrLate(coverage);
@@ -28,14 +28,10 @@ export function backupProblemReason(coverage: GuestCoverage, restorable: Restora
   return describeSafetyIssue(coverage);
 }
 
-function describeExcludedVolumes({ leftOut }: GuestCoverage): string | undefined {
-  return lossText(leftOut);
-}
-
 function whyDoubtful(coverage: GuestCoverage): string | undefined {
   const { flaws, judged: backupThatCounts } = coverage;
   const [issue] = [...flaws, ...describeDoubts(backupThatCounts)];
-  return issue ?? loggedErrorsText(coverage) ?? describeExcludedVolumes(coverage);
+  return issue ?? loggedErrorsText(coverage) ?? lossText(coverage.leftOut);
 }
 
 /** Returns the first flaw, or else an issue with verification or the second copy. */

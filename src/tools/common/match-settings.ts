@@ -118,12 +118,8 @@ export function mainValueOf(value: string): string {
   return MAIN_OPTIONS.map((key) => options.get(key)).find((part) => part !== undefined) ?? '';
 }
 
-function isSettingInMiB(name: string): boolean {
-  return SETTINGS_IN_MIB.has(name);
-}
-
 export function bytesOfSetting(name: string, value: string): number | undefined {
-  return bytesOf(`${mainValueOf(value)}${isSettingInMiB(name) ? 'm' : ''}`);
+  return bytesOf(`${mainValueOf(value)}${SETTINGS_IN_MIB.has(name) ? 'm' : ''}`);
 }
 
 /** True for `4g`, `512 mb` or `1.5 tib`. */
