@@ -4,15 +4,16 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { bundle } from './bundle.mjs';
 import { startCluster } from './start-cluster.mjs';
+import { table } from './table.mjs';
 
-const SIZES = [20_000, 200_000];
+const LINES = 200_000;
 const FORMS = { text: '8.4', structured: '9.2.11' };
 
 /** Returns the lines of a Markdown table with the medians of `runs` runs. */
 export async function journalRows(folder, runs) {
   await bundle('journal', new URL('journal.ts', import.meta.url).pathname, folder);
-  async function measure(release, journalLines) {
-    const { url, ca, logs, stop } = await startCluster(folder, { release, journalLines, latencyMs: 20, authDelayMs: 0 });
+  async function measure(release) {
+    const { url, ca, logs, stop } = await startCluster(folder, { release, journalLines: LINES, latencyMs: 20, authDelayMs: 0 });
     try {
       const args = [join(folder, 'journal.mjs'), JSON.stringify({ url, ca, logs }), String(runs)];
       return JSON.parse((await promisify(execFile)(process.execPath, args)).stdout);
@@ -20,22 +21,10 @@ export async function journalRows(folder, runs) {
       stop();
     }
   }
-  const lines = [
-    '| digest of a journal | ratio | ratio of the first call | ms | µs of CPU per line | peak memory, MiB | requests |',
-    '| --- | --- | --- | --- | --- | --- | --- |',
-  ];
+  const rows = [];
   for (const [form, release] of Object.entries(FORMS)) {
-    for (const size of SIZES) {
-      const { ratio, firstRatio, ms, cpuMs, peakMiB, requests } = await measure(release, size);
-      const cells = [
-        ratio.toFixed(2),
-        firstRatio.toFixed(2),
-        ms.toFixed(0),
-        ((cpuMs * 1000) / size).toFixed(1),
-        peakMiB.toFixed(0),
-      ];
-      lines.push(`| ${size.toLocaleString('en')} lines, ${form} | ${cells.join(' | ')} | ${requests} |`);
-    }
+    const { cpuMs, peakMiB } = await measure(release);
+    rows.push([form, ((cpuMs * 1000) / LINES).toFixed(1), Math.round(peakMiB)]);
   }
-  return lines;
+  return table([`digest of ${LINES.toLocaleString('en')} journal lines`, 'µs of CPU per line', 'peak MiB'], rows);
 }

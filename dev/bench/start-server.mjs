@@ -17,17 +17,17 @@ export async function startServer(folder, file, env, tool) {
     const { value } = await answers.next();
     const { result, error } = JSON.parse(value);
     if (result === undefined || result.isError) throw new Error(JSON.stringify(error ?? result));
-    return { ms: performance.now() - began, result };
+    return performance.now() - began;
   };
   try {
     const clientInfo = { name: 'bench', version: '1' };
-    const hello = await ask(1, 'initialize', { protocolVersion: '2025-06-18', capabilities: {}, clientInfo });
+    await ask(1, 'initialize', { protocolVersion: '2025-06-18', capabilities: {}, clientInfo });
     child.stdin.write(`${JSON.stringify({ jsonrpc: '2.0', method: 'notifications/initialized' })}\n`);
     const list = await ask(2, 'tools/list');
-    const listed = { hello: hello.ms, list: list.ms, rss: residentMiB(child.pid), bytes: JSON.stringify(list.result).length };
+    const listed = { list, rss: residentMiB(child.pid) };
     if (tool === undefined) return listed;
     const answer = await ask(3, 'tools/call', { name: tool, arguments: {} });
-    return { ...listed, answer: answer.ms, text: answer.result.content[0].text, rssAfter: residentMiB(child.pid) };
+    return { ...listed, answer, rssAfter: residentMiB(child.pid) };
   } finally {
     child.kill();
   }
