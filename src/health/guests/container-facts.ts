@@ -7,8 +7,8 @@ import { capFor } from '../../api/call.ts';
 import { complete, type Reading } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { readCreationTimesSince } from '../../models/backups/read-creation-times.ts';
-import { MAX_CONTAINER_HISTORIES, readContainerOutlooks } from '../../models/metrics/read-container-outlooks.ts';
-import { MAX_MEMORY_HISTORIES, readMemoryWaits } from '../../models/metrics/read-memory-waits.ts';
+import { readContainerOutlooks } from '../../models/metrics/read-container-outlooks.ts';
+import { readMemoryWaits } from '../../models/metrics/read-memory-waits.ts';
 import { readFullestConfigs } from '../../pve/guests/read-container-configs.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { mayReachPercent, measureRootDisk } from '../../pve/guests/root-disk.ts';
@@ -33,18 +33,17 @@ type Configs = ReadonlyMap<number, GuestConfig>;
 /** For how many containers an ordinary check of a large cluster reads a configuration beyond its budget. */
 const MAX_FULLEST_CONFIGS = 5;
 
-const fullestConfigs = clusterFact(
-  'configurations of full containers',
-  { requestsPerCluster: MAX_FULLEST_CONFIGS },
-  readConfigsOfFullest,
-  { cacheSeconds: RECENT_S, isSafeToMail: true, ...SOURCE_ONLY },
-);
+const fullestConfigs = clusterFact('configurations of full containers', readConfigsOfFullest, {
+  cacheSeconds: RECENT_S,
+  isSafeToMail: true,
+  ...SOURCE_ONLY,
+});
 
 export const containerFacts = {
   /** The configurations that say whether a container's root disk has a reserve, by VMID. */
   rootDiskConfigs: { dependsOn: [fullestConfigs], isSafeToMail: true, ...OPTIONAL_FACT_OPTIONS, read: collectConfigs },
   containerOutlooks: detailOnly(
-    clusterFact('history of full containers', { requestsPerCluster: MAX_CONTAINER_HISTORIES }, readOutlooks, {
+    clusterFact('history of full containers', readOutlooks, {
       dependsOn: [fullestConfigs],
       cacheSeconds: FORECAST_CACHE_S,
       isSafeToMail: true,
@@ -53,7 +52,6 @@ export const containerFacts = {
   ),
   memoryWaits: clusterFact(
     'memory pressure of containers',
-    { requestsPerCluster: MAX_MEMORY_HISTORIES },
     async (context) => complete(await readMemoryWaits(context.call, guestsInScope(context))),
     { cacheSeconds: RECENT_S, isSafeToMail: true, ...OPTIONAL_FACT_OPTIONS },
   ),

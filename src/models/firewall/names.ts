@@ -88,7 +88,7 @@ export async function readSets(call: Call, level: SetLevel, names: readonly stri
 }
 
 /** Maximum number of IP sets whose entries `readDatacenterNames` reads. */
-export const MAX_DATACENTER_SETS = 12;
+const MAX_DATACENTER_SETS = 12;
 
 /** The datacenter's aliases and IP sets. The sets that `rules` use are read first. */
 export async function readDatacenterNames(call: Call, rules: readonly FirewallRule[]): Promise<Reading<LoadedNames>> {

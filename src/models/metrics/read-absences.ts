@@ -10,7 +10,7 @@ import type { Storage } from '../../pve/storage/read-storage.ts';
 import { isUsualAbsence, secondsAbsent } from './absences.ts';
 
 /** Maximum number of storages looked up in one call. Each costs up to two requests. */
-export const MAX_ABSENCES = 6;
+const MAX_ABSENCES = 6;
 
 export interface Absence {
   readonly storage: string;

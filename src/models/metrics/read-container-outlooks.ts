@@ -11,7 +11,7 @@ import { DAY } from '../../util/time/durations.ts';
 import type { Outlook } from './forecast.ts';
 import { pointsSince } from './own-history.ts';
 
-export const MAX_CONTAINER_HISTORIES = 5;
+const MAX_CONTAINER_HISTORIES = 5;
 /** A month's history reaches back at most this far. Before Proxmox VE 9.0, it has 70 points of 12 hours. */
 const MONTH_HISTORY_S = 36 * DAY;
 

@@ -11,7 +11,7 @@ import { isFailing } from './replication-status.ts';
 
 const LOG_LINES = 50;
 /** Maximum number of logs that are read for one answer. */
-export const MAX_REPLICATION_LOGS = 5;
+const MAX_REPLICATION_LOGS = 5;
 /** Matches the time and the job id that begin a line: `2026-01-31 02:00:01 100-0: `. */
 const LINE_PREFIX = /^[\d-]+ [\d:]+ \d+-\d+: /;
 
