@@ -2,7 +2,7 @@ import { CommanderError } from 'commander';
 import type { DemoBackupServer } from 'fake-proxmox/pbs/start-backup-server.ts';
 import type { DemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import type { DemoOptions } from 'fake-proxmox/types.ts';
-import { ConfigError, ConfigErrors } from '../config/config-error.ts';
+import { settingError } from '../config/config-error.ts';
 
 /** The demo cluster and its backup server; `close` stops both. */
 export interface Demo extends DemoCluster {
@@ -48,7 +48,7 @@ async function startCluster(
     throw new CommanderError(0, 'fault.list', 'the outages were listed');
   }
   if (!isOutageName(fault)) {
-    throw new ConfigErrors([new ConfigError('--fault', { what: 'is not a known outage', accepts: `one of\n${outageLines()}` })]);
+    throw settingError('--fault', { what: 'is not a known outage', accepts: `one of\n${outageLines()}` });
   }
   const demo = await startDemoCluster({ ...options, entryNodes: ['pve1', 'pve2'] });
   demo.faults.add(fault);

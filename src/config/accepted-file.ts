@@ -4,7 +4,7 @@
  */
 
 import * as z from 'zod';
-import { ConfigErrors } from './config-error.ts';
+import { ConfigErrors, settingError } from './config-error.ts';
 import { acceptanceSchema, acceptedFileSchema } from './config-schema.ts';
 import { MAX_VALUES, parseJsonFile } from './json-file.ts';
 import type { ValueProblem } from './parsed.ts';
@@ -62,10 +62,9 @@ function parseEntryList(text: string): {
     if (isInEntry) repeats.set(index, problem);
     return isInEntry;
   };
-  const parsed = parseJsonFile(text, MAX_VALUES, tolerateRepeatInEntry);
+  const { value: json, fault } = parseJsonFile(text, MAX_VALUES, tolerateRepeatInEntry);
+  if (fault !== undefined) throw settingError(WHOLE_FILE_LABEL, fault);
   const problems = new Problems();
-  const json = problems.take(WHOLE_FILE_LABEL, parsed);
-  problems.throwIfAny();
   const { data, error } = acceptedFileSchema.safeParse(json);
   noteSchemaIssues(WHOLE_FILE_LABEL, json, error?.issues ?? [], problems, acceptedFileSchema.shape);
   problems.throwIfAny();

@@ -40,5 +40,10 @@ export class ConfigErrors extends Error {
  */
 export function unusableSettingError(flag: string, thrown: unknown, accepts: string): ConfigErrors {
   const code = thrown instanceof Error && 'code' in thrown ? ` (${String(thrown.code)})` : '';
-  return new ConfigErrors([new ConfigError(flag, { what: `can't be used${code}`, accepts })]);
+  return settingError(flag, { what: `can't be used${code}`, accepts });
+}
+
+/** The error for a single setting, where no others are checked along with it. */
+export function settingError(name: string, fault: ValueProblem): ConfigErrors {
+  return new ConfigErrors([new ConfigError(name, fault)]);
 }

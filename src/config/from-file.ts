@@ -63,20 +63,18 @@ export function readConfigFile(
     problems.add(variable, json.fault);
     return undefined;
   }
-  const rawEntries = {
-    clusters: extractEntries(json.value, 'clusters'),
-    backupServers: extractEntries(json.value, 'backupServers'),
-  };
-  for (const { raw } of Object.values(rawEntries).flatMap((entries) => entries ?? [])) hideInlineSecret(raw, problems);
+  const rawClusters = extractEntries(json.value, 'clusters') ?? [];
+  const rawServers = extractEntries(json.value, 'backupServers');
+  for (const { raw } of [...rawClusters, ...(rawServers ?? [])]) hideInlineSecret(raw, problems);
 
   const validatedFile = fileSchema.safeParse(json.value);
   if (!validatedFile.success) noteSchemaIssues(variable, json.value, validatedFile.error.issues, problems);
 
   const context: EntryContext = { sources, folder: dirname(file.path), timeoutMs, problems };
-  const clusterEntries = keepWellFormed('clusters', rawEntries.clusters ?? []);
-  const serverEntries = keepWellFormed('backupServers', rawEntries.backupServers ?? []);
+  const clusterEntries = keepWellFormed('clusters', rawClusters);
+  const serverEntries = keepWellFormed('backupServers', rawServers ?? []);
   const clusters = readConnections('clusters', clusterEntries, context);
-  const backupServers = rawEntries.backupServers && readConnections('backupServers', serverEntries, context);
+  const backupServers = rawServers && readConnections('backupServers', serverEntries, context);
 
   const allEntries = [...clusterEntries.values(), ...serverEntries.values()];
   const secretVariables = new Set(allEntries.flatMap(({ tokenSecretEnv }) => tokenSecretEnv ?? []));

@@ -1,11 +1,13 @@
 /** What a reverse proxy in front of the API may ask for: extra headers and a client certificate. */
+
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { Secret } from '../redact/secret.ts';
 import { type Parsed, sentenceProblem } from './parsed.ts';
 import type { Problems } from './problems.ts';
-import { permissionWarning, readNamedFile } from './read-file.ts';
+import { readNamedFile } from './read-file.ts';
 import type { ClientCertificate, ExtraHeaders } from './settings.ts';
 import type { Sources } from './sources.ts';
+import { readPrivateFile } from './token-secret.ts';
 import type { RawSetting } from './variables.ts';
 
 /** A setting as given, and how messages refer to it: by its variable name, or by its path in the configuration file. */
@@ -36,7 +38,7 @@ export function readHeaders(
   }
   // Few ways of setting a variable can hold a line break, so `\n` stands for one.
   if (text.value !== undefined) return problems.take(text.name, parseHeaders(text.value.replaceAll('\\n', '\n')));
-  const file = readPrivateFile(path, `the path of a file with ${HEADERS_ACCEPTS}`, sources, problems);
+  const file = readPrivateFile(path.name, path.value, `the path of a file with ${HEADERS_ACCEPTS}`, sources, problems);
   return file === undefined ? undefined : problems.take(path.name, parseHeaders(file));
 }
 
@@ -74,7 +76,8 @@ export function readClientCertificate(
   const file = problems.take(certificate.name, readNamedFile(sources.readFile, certificate.value, accepts));
   const certPem = file && problems.take(certificate.name, parseChain(file.text, accepts));
   if (certPem === undefined) return undefined;
-  const keyText = readPrivateFile(key.value === undefined ? certificate : key, KEY_FILE_ACCEPTS, sources, problems);
+  const keyFile = key.value === undefined ? certificate : key;
+  const keyText = readPrivateFile(keyFile.name, keyFile.value, KEY_FILE_ACCEPTS, sources, problems);
   if (keyText === undefined) return undefined;
   const keyPem = problems.take(key.name, parseKey(keyText, certPem, key.value !== undefined));
   return keyPem && { certPem, keyPem };
@@ -107,20 +110,4 @@ function parseKey(text: string, certPem: string, hasOwnFile: boolean): Parsed<Se
   } catch {
     return fault('the key is damaged');
   }
-}
-
-/**
- * Reads a file that holds a secret, and warns if other users can read it. Returns undefined if it isn't set or can't be
- * read.
- */
-function readPrivateFile(
-  { name, value }: NamedSetting<RawSetting>,
-  accepts: string,
-  sources: Sources,
-  problems: Problems,
-): string | undefined {
-  const file = value && problems.take(name, readNamedFile(sources.readFile, value, accepts));
-  const warning = file && permissionWarning(name, file);
-  if (warning !== undefined) sources.warnings.push(warning);
-  return file?.text;
 }

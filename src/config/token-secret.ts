@@ -14,10 +14,23 @@ export function takeSecret(name: string, text: string, problems: Problems): Secr
 
 /** Reads a token secret from a dedicated file. Warns if other users can read the file. */
 export function readSecretFile(name: string, path: RawSetting, sources: Sources, problems: Problems): Secret | undefined {
-  const accepts = 'the path of a file with the token secret and nothing else';
-  const file = problems.take(name, readNamedFile(sources.readFile, path, accepts));
-  if (file === undefined) return undefined;
-  const warning = permissionWarning(name, file);
+  const text = readPrivateFile(name, path, 'the path of a file with the token secret and nothing else', sources, problems);
+  return text === undefined ? undefined : takeSecret(name, text, problems);
+}
+
+/**
+ * Reads a file that holds a secret, and warns if other users can read it. Returns undefined if it isn't set or can't be
+ * read.
+ */
+export function readPrivateFile(
+  name: string,
+  path: RawSetting | undefined,
+  accepts: string,
+  sources: Sources,
+  problems: Problems,
+) {
+  const file = path && problems.take(name, readNamedFile(sources.readFile, path, accepts));
+  const warning = file && permissionWarning(name, file);
   if (warning !== undefined) sources.warnings.push(warning);
-  return takeSecret(name, file.text, problems);
+  return file?.text;
 }

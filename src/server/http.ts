@@ -3,7 +3,7 @@
 import { unwatchFile, watchFile } from 'node:fs';
 import { createServer, type IncomingMessage, type OutgoingHttpHeaders, type Server, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:https';
-import { ConfigError, ConfigErrors, unusableSettingError } from '../config/config-error.ts';
+import { settingError, unusableSettingError } from '../config/config-error.ts';
 import { isLoopback } from '../config/loopback.ts';
 import { readFileFromDisk } from '../config/read-file.ts';
 import type { Settings } from '../config/settings.ts';
@@ -282,7 +282,7 @@ function listen(server: Server | TlsServer, { host, port }: ListenAddress, flag:
         what: `can be reached from other machines: ${host} is ${bound.address} here`,
         accepts: '127.0.0.1 or [::1]',
       };
-      return reject(new ConfigErrors([new ConfigError(flag, fault)]));
+      return reject(settingError(flag, fault));
     });
   });
 }
