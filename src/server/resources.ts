@@ -22,6 +22,7 @@ import type { Runtime } from './runtime.ts';
 
 const GUESTS_PER_PAGE = 200;
 const MIME = 'text/plain';
+const PLACEHOLDER = /\{[^}]+\}/;
 
 /** A group of resources that share a URI pattern and are served by one tool. */
 interface ResourceFamily {
@@ -29,7 +30,6 @@ interface ResourceFamily {
   readonly name: string;
   readonly description: string;
   readonly tool: string;
-  readonly pattern: RegExp;
   /** The placeholder in `uri`, which becomes the tool's argument. Undefined if the family is a single resource. */
   readonly variable: 'node' | 'vmid' | undefined;
 }
@@ -40,7 +40,6 @@ const FAMILIES: readonly ResourceFamily[] = [
     name: 'Cluster',
     description: 'State of the cluster',
     tool: 'get_cluster_overview',
-    pattern: /^proxmox:\/\/cluster$/,
     variable: undefined,
   },
   {
@@ -48,7 +47,6 @@ const FAMILIES: readonly ResourceFamily[] = [
     name: 'Node',
     description: 'State of one node',
     tool: 'get_node_status',
-    pattern: /^proxmox:\/\/nodes\/([^/]+)$/,
     variable: 'node',
   },
   {
@@ -56,7 +54,6 @@ const FAMILIES: readonly ResourceFamily[] = [
     name: 'Guest',
     description: 'Everything about one guest',
     tool: 'get_guest',
-    pattern: /^proxmox:\/\/guests\/([^/]+)$/,
     variable: 'vmid',
   },
   {
@@ -64,7 +61,6 @@ const FAMILIES: readonly ResourceFamily[] = [
     name: 'Guest configuration',
     description: 'Configuration of one guest',
     tool: 'get_guest_config',
-    pattern: /^proxmox:\/\/guests\/([^/]+)\/config$/,
     variable: 'vmid',
   },
 ];
@@ -144,7 +140,7 @@ export async function readResource(
   onOutcome?: (tool: string, args: Readonly<Record<string, unknown>>, outcome: ToolOutcome) => void,
 ): Promise<ReadResourceResult | undefined> {
   for (const { family, tool } of enabledFamilies(runtime)) {
-    const match = family.pattern.exec(uri);
+    const match = new RegExp(`^${family.uri.replace(PLACEHOLDER, '([^/]+)')}$`).exec(uri);
     if (match === null) continue;
     const args = family.variable === undefined ? {} : { [family.variable]: decodeSegment(match[1] ?? '') };
     const sessions = [session, ...runtime.backupServers()];
@@ -200,5 +196,5 @@ async function tryReadInventory(
 }
 
 function fillTemplate(template: string, value: string): string {
-  return template.replace(/\{[^}]+\}/, encodeURIComponent(value));
+  return template.replace(PLACEHOLDER, encodeURIComponent(value));
 }

@@ -29,9 +29,9 @@ export interface ClientDefinition {
   readonly root: 'mcpServers' | 'servers' | 'context_servers' | 'mcp_servers';
   readonly format: 'json' | 'toml';
   /** Whether the entry needs `"type": "stdio"`. */
-  readonly typed: boolean;
+  readonly typed?: boolean;
   /** Whether the entry needs `env` even if it is empty. */
-  readonly alwaysEnv: boolean;
+  readonly alwaysEnv?: boolean;
   /** Supported ways of supplying the token secret. The first is the default. */
   readonly secretBy: readonly SecretSource[];
   /** The client's syntax for referencing an environment variable. Only applies if `secretBy` includes `env`. */
@@ -133,8 +133,6 @@ export const CLIENTS: readonly ClientDefinition[] = [
     title: 'Claude Desktop',
     root: 'mcpServers',
     format: 'json',
-    typed: false,
-    alwaysEnv: false,
     secretBy: ['file'],
     file: (host) => choosePlace(host, listClaudeDesktopFiles(host)),
     otherFiles: listClaudeDesktopFiles,
@@ -147,7 +145,6 @@ export const CLIENTS: readonly ClientDefinition[] = [
     root: 'mcpServers',
     format: 'json',
     typed: true,
-    alwaysEnv: false,
     secretBy: ['file', 'env'],
     reference: (variable) => `\${${variable}}`,
     file: (host) => joinPath(host, host.cwd, '.mcp.json'),
@@ -165,8 +162,6 @@ export const CLIENTS: readonly ClientDefinition[] = [
     title: 'Cursor',
     root: 'mcpServers',
     format: 'json',
-    typed: false,
-    alwaysEnv: false,
     secretBy: ['file', 'env'],
     reference: (variable) => `\${env:${variable}}`,
     file: (host) => joinPath(host, host.home, '.cursor', 'mcp.json'),
@@ -179,7 +174,6 @@ export const CLIENTS: readonly ClientDefinition[] = [
     root: 'servers',
     format: 'json',
     typed: true,
-    alwaysEnv: false,
     // Copilot's agent sessions don't get servers that prompt for a value.
     secretBy: ['file', 'prompt', 'env'],
     reference: (variable) => `\${env:${variable}}`,
@@ -201,8 +195,6 @@ export const CLIENTS: readonly ClientDefinition[] = [
     title: 'Codex',
     root: 'mcp_servers',
     format: 'toml',
-    typed: false,
-    alwaysEnv: false,
     secretBy: ['file', 'env'],
     file: (host) => joinPath(host, host.env['CODEX_HOME'] ?? joinPath(host, host.home, '.codex'), 'config.toml'),
     otherFiles: (host) => [joinPath(host, host.cwd, '.codex', 'config.toml')],
@@ -213,8 +205,6 @@ export const CLIENTS: readonly ClientDefinition[] = [
     title: 'Gemini CLI',
     root: 'mcpServers',
     format: 'json',
-    typed: false,
-    alwaysEnv: false,
     secretBy: ['file', 'env'],
     reference: (variable) => `\${${variable}}`,
     file: (host) => joinPath(host, host.env['GEMINI_CLI_HOME'] || host.home, '.gemini', 'settings.json'),
@@ -226,7 +216,6 @@ export const CLIENTS: readonly ClientDefinition[] = [
     title: 'Zed',
     root: 'context_servers',
     format: 'json',
-    typed: false,
     alwaysEnv: true,
     secretBy: ['file'],
     file: (host) =>
@@ -241,8 +230,6 @@ export const CLIENTS: readonly ClientDefinition[] = [
     title: 'Windsurf (Devin Desktop)',
     root: 'mcpServers',
     format: 'json',
-    typed: false,
-    alwaysEnv: false,
     secretBy: ['file', 'env'],
     reference: (variable) => `\${env:${variable}}`,
     file: (host) => joinPath(host, choosePlace(host, listWindsurfFolders(host)), 'mcp_config.json'),
@@ -254,8 +241,6 @@ export const CLIENTS: readonly ClientDefinition[] = [
     title: 'LM Studio',
     root: 'mcpServers',
     format: 'json',
-    typed: false,
-    alwaysEnv: false,
     secretBy: ['file'],
     file: (host) => joinPath(host, lmStudioHome(host), 'mcp.json'),
     otherFiles: (host) => listLmStudioFolders(host).map((folder) => joinPath(host, folder, 'mcp.json')),
@@ -266,8 +251,6 @@ export const CLIENTS: readonly ClientDefinition[] = [
     title: 'Antigravity',
     root: 'mcpServers',
     format: 'json',
-    typed: false,
-    alwaysEnv: false,
     secretBy: ['file'],
     file: (host) => joinPath(host, host.home, '.gemini', 'config', 'mcp_config.json'),
     otherFiles: (host) => [joinPath(host, host.home, '.gemini', 'antigravity', 'mcp_config.json')],

@@ -17,3 +17,8 @@ export function isWorse(finding: SavedFinding, than: SavedFinding): boolean {
 export function isOpenCritical({ severity, accepted }: SavedFinding): boolean {
   return severity === 'critical' && accepted !== true;
 }
+
+/** Identifies a finding by its check, object and fault. */
+export function faultKey({ check, on, fault }: SavedFinding): string {
+  return JSON.stringify([check, on, fault]);
+}

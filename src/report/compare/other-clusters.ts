@@ -9,6 +9,7 @@ import { CHECK } from '../../findings/check-ids.ts';
 import type { BackupCount, CurrentFinding, SavedFinding } from '../../findings/health-run.ts';
 import type { CurrentRun, SavedRun } from '../runs.ts';
 import { wasAnnouncedAsAlarm } from './announced.ts';
+import { faultKey } from './finding-kinds.ts';
 
 interface Handover {
   /** The earlier run, without what it had of today's findings of other clusters and never announced. */
@@ -20,13 +21,13 @@ interface Handover {
 export function keepAnnouncedAlarms(before: SavedRun | undefined, { ofOtherClusters = [] }: CurrentRun): Handover {
   if (before === undefined || ofOtherClusters.length === 0) return { before, kept: [] };
   const earlier = [...before.findings, ...before.carried, ...(before.owedAllClears ?? [])];
-  const announcedKeys = new Set(earlier.filter(wasAnnouncedAsAlarm).map(keyOf));
-  const isKept = (finding: CurrentFinding): boolean => announcedKeys.has(keyOf(finding)) || hidesOwnCopies(finding, before);
+  const announcedKeys = new Set(earlier.filter(wasAnnouncedAsAlarm).map(faultKey));
+  const isKept = (finding: CurrentFinding): boolean => announcedKeys.has(faultKey(finding)) || hidesOwnCopies(finding, before);
   const kept = ofOtherClusters.filter(isKept);
 
   // The others are forgotten in silence, or they would count as resolved.
-  const forgottenKeys = new Set(ofOtherClusters.filter((finding) => !isKept(finding)).map(keyOf));
-  const isRemembered = (old: SavedFinding): boolean => !forgottenKeys.has(keyOf(old));
+  const forgottenKeys = new Set(ofOtherClusters.filter((finding) => !isKept(finding)).map(faultKey));
+  const isRemembered = (old: SavedFinding): boolean => !forgottenKeys.has(faultKey(old));
   return {
     before: { ...before, findings: before.findings.filter(isRemembered), carried: before.carried.filter(isRemembered) },
     kept: kept.map((finding) => ({ ...finding, isRemembered: finding.accepted !== true })),
@@ -39,8 +40,4 @@ function hidesOwnCopies({ check, on: server }: CurrentFinding, { backups = [] }:
   const isOnServer = ({ place }: BackupCount): boolean => place.startsWith(`${server} `);
   const ownersElsewhere = new Set(backups.filter((each) => !isOnServer(each)).map(({ owner }) => owner));
   return backups.some((each) => isOnServer(each) && ownersElsewhere.has(each.owner));
-}
-
-function keyOf({ check, on, fault }: SavedFinding): string {
-  return JSON.stringify([check, on, fault]);
 }

@@ -6,6 +6,7 @@
 
 import { CHECK } from '../../findings/check-ids.ts';
 import { objectKey, type SavedFinding } from '../../findings/health-run.ts';
+import { faultKey } from './finding-kinds.ts';
 import type { PairedRuns } from './paired-runs.ts';
 
 /** The checks about a storage, a job or a link whose severity depends on the running guests that use it. */
@@ -39,8 +40,4 @@ export function createStoppedGuestsTest({ now, objectsWithFinding, checkById }: 
 export function countStoppedGuests({ vmid }: SavedFinding, stoppedGuests: ReadonlySet<number>): number {
   if (vmid === undefined) return stoppedGuests.size;
   return stoppedGuests.has(vmid) ? 1 : 0;
-}
-
-function faultKey(finding: SavedFinding): string {
-  return `${objectKey(finding)} ${finding.fault}`;
 }
