@@ -12,7 +12,7 @@ import { holds } from '../../api/permissions.ts';
 import { isAudit } from '../../pve/api/privileges.ts';
 import { shellQuoted } from '../../util/words/shell-word.ts';
 import { userOf } from '../../util/words/user-id.ts';
-import { effectiveRoles, type Principal } from './effective-roles.ts';
+import { rolesByPath } from './permission-resolution.ts';
 import type { TokenFacts } from './token-areas.ts';
 
 export const AUDITOR = 'PVEAuditor';
@@ -21,6 +21,14 @@ export const AUDITOR = 'PVEAuditor';
 export interface PathNeed {
   readonly path: string;
   readonly privileges: readonly string[] | 'whole role';
+}
+
+/** Who an access control entry is for. */
+interface Principal {
+  readonly type: 'user' | 'token';
+  readonly id: string;
+  /** The user's groups; empty for a token. */
+  readonly groups: readonly string[];
 }
 
 interface Commands {
@@ -88,7 +96,9 @@ function chooseRoles(
     return { roles: wanted, caveat: mayLosePrivileges ? caveat : undefined };
   }
 
-  const { roles: currentRoles, own: hasEntryOnPath } = effectiveRoles(acl, principal, path);
+  const grants = rolesByPath(acl, principal.id, principal.groups, path);
+  const currentRoles = grants.map((grant) => grant.role).sort();
+  const hasEntryOnPath = grants.some(({ from, group }) => from === path && group === undefined);
   if (!hasEntryOnPath) {
     const inheritedRoles = currentRoles.filter((name) => name !== 'NoAccess');
     return { roles: [...new Set([...inheritedRoles, ...wanted])] };

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { AclRow } from '../../pve/api/rights.ts';
-import { createResolution, normalAclPath, type ResolutionInput } from './permission-resolution.ts';
+import { createResolution, normalAclPath, type ResolutionInput, rolesByPath } from './permission-resolution.ts';
 
 const ROLES = new Map<string, ReadonlySet<string>>([
   ['Administrator', new Set(['VM.Audit', 'VM.PowerMgmt', 'Sys.Modify'])],
@@ -178,4 +178,54 @@ test.each([
   ['/../etc', '/../etc'],
 ])('ACL path %j is normalised to %j', (text, path) => {
   expect(normalAclPath(text)).toBe(path);
+});
+
+describe('rolesByPath', () => {
+  const acl = [
+    row('/', 'mcp@pve', 'PVEAuditor'),
+    row('/', 'mcp@pve', 'LogReader'),
+    row('/', 'ops', 'Administrator', { type: 'group' }),
+    row('/vms', 'ops', 'PVEVMUser', { type: 'group' }),
+    row('/storage', 'mcp@pve', 'Watcher', { propagate: false }),
+    row('/nodes', 'other@pve', 'NoAccess'),
+    row('/pool', 'mcp@pve', 'NoAccess'),
+    row('/pool', 'mcp@pve', 'PVEAdmin'),
+  ];
+  const rolesOn = (path: string) =>
+    rolesByPath(acl, 'mcp@pve', ['ops'], path).map(({ role, from, group }) => [role, from, group]);
+
+  test('roles on the same path are combined, and user entries override group entries', () => {
+    expect(rolesOn('/')).toEqual([
+      ['PVEAuditor', '/', undefined],
+      ['LogReader', '/', undefined],
+    ]);
+  });
+
+  test('roles are inherited from parent paths, and entries for other users are ignored', () => {
+    expect(rolesOn('/nodes/pve1')).toEqual([
+      ['PVEAuditor', '/', undefined],
+      ['LogReader', '/', undefined],
+    ]);
+  });
+
+  test('an entry on a deeper path replaces those above, even if it is for a group', () => {
+    expect(rolesOn('/vms/100')).toEqual([['PVEVMUser', '/vms', 'ops']]);
+    expect(rolesOn('/vms')).toEqual([['PVEVMUser', '/vms', 'ops']]);
+  });
+
+  test('a non-propagating entry applies only to its exact path', () => {
+    expect(rolesOn('/storage')).toEqual([['Watcher', '/storage', undefined]]);
+    expect(rolesOn('/storage/local')).toEqual([
+      ['PVEAuditor', '/', undefined],
+      ['LogReader', '/', undefined],
+    ]);
+  });
+
+  test('NoAccess replaces the other roles on the same path', () => {
+    expect(rolesOn('/pool/x')).toEqual([['NoAccess', '/pool', undefined]]);
+  });
+
+  test("a token does not inherit its user's entries", () => {
+    expect(rolesByPath(acl, 'mcp@pve!a', [], '/')).toEqual([]);
+  });
 });

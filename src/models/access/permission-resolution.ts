@@ -1,4 +1,5 @@
 import type { AclRow, HeldPrivileges } from '../../pve/api/rights.ts';
+import { derive } from '../../util/collections/derive.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { isTokenId } from '../../util/words/user-id.ts';
 import { groupEntries, ownEntries } from './acl-entries.ts';
@@ -54,23 +55,12 @@ export const NO_ACCESS = 'NoAccess';
 const NOTHING: HeldPrivileges = new Map();
 
 export function createResolution(input: ResolutionInput): Resolution {
-  const entries = indexEntries(input.acl);
   const rootPrivileges: HeldPrivileges = new Map(
     [...(input.roles.get('Administrator') ?? everyPrivilege(input.roles))].map((privilege) => [privilege, true]),
   );
 
-  function rolesWithoutPools(principal: string, path: string): readonly RoleGrant[] {
-    let current: readonly RoleGrant[] = [];
-    const groups = isTokenId(principal) ? [] : (input.groupsOf.get(principal) ?? []);
-    for (const level of levelsOf(path)) {
-      const rows = entries.get(level);
-      if (rows === undefined) continue;
-      const grants = grantsAtLevel(rows, principal, groups, level === path);
-      if (grants.length > 0) current = grants;
-    }
-    const noAccess = current.filter((grant) => grant.role === NO_ACCESS);
-    return noAccess.length > 0 ? noAccess : current;
-  }
+  const rolesWithoutPools = (principal: string, path: string): readonly RoleGrant[] =>
+    rolesByPath(input.acl, principal, isTokenId(principal) ? [] : (input.groupsOf.get(principal) ?? []), path);
 
   function roles(principal: string, path: string): readonly RoleGrant[] {
     const pathGrants = rolesWithoutPools(principal, path);
@@ -107,8 +97,27 @@ export function createResolution(input: ResolutionInput): Resolution {
   return { roles, privileges };
 }
 
+/** Returns the roles that the entries on a path and above it give to a user or token, without those on pools. */
+export function rolesByPath(
+  acl: readonly AclRow[],
+  principal: string,
+  groups: readonly string[],
+  path: string,
+): readonly RoleGrant[] {
+  const entries = derive(acl, indexEntries);
+  let current: readonly RoleGrant[] = [];
+  for (const level of levelsOf(path)) {
+    const rows = entries.get(level);
+    if (rows === undefined) continue;
+    const grants = grantsAtLevel(rows, principal, groups, level === path);
+    if (grants.length > 0) current = grants;
+  }
+  const noAccess = current.filter((grant) => grant.role === NO_ACCESS);
+  return noAccess.length > 0 ? noAccess : current;
+}
+
 /** Returns a path and all its ancestors: `/a/b` gives `/`, `/a`, `/a/b`. */
-export function levelsOf(path: string): readonly string[] {
+function levelsOf(path: string): readonly string[] {
   const parts = path.split('/').filter((part) => part !== '');
   return ['/', ...parts.map((_, index) => `/${parts.slice(0, index + 1).join('/')}`)];
 }
