@@ -8,6 +8,7 @@
  */
 
 import { groupBy } from '../util/collections/group-by.ts';
+import { uniqueBy } from '../util/collections/unique.ts';
 import { HOUR } from '../util/time/durations.ts';
 import type { LineGroup } from './digest.ts';
 import { faultTypeOf } from './faults.ts';
@@ -151,8 +152,10 @@ function pickKeyLines(report: NonEmptyCandidates): readonly Candidate[] {
 }
 
 function firstOfEachFault(faults: readonly Candidate[]): readonly Candidate[] {
-  const byFault = groupBy(faults, ({ bucket }) => `${bucket.template.fault?.kind} ${bucket.template.fault?.device}`);
-  return [...byFault.values()].map(([first]) => first).slice(0, KEPT_PER_REPORT.faults);
+  return uniqueBy(faults, ({ bucket }) => `${bucket.template.fault?.kind} ${bucket.template.fault?.device}`).slice(
+    0,
+    KEPT_PER_REPORT.faults,
+  );
 }
 
 /** Picks the first line that is no mere detail (as of a call trace), and the kernel's last line in neutral words. */

@@ -6,6 +6,7 @@
  */
 
 import { groupBy } from '../util/collections/group-by.ts';
+import { uniqueBy } from '../util/collections/unique.ts';
 import { HOUR, MINUTE } from '../util/time/durations.ts';
 import { classifyBootLines } from './boot-noise.ts';
 import type { BootSession } from './boot-sessions.ts';
@@ -112,7 +113,7 @@ function wereQuiet({ notable, unfinishedTrace }: LastMinutes, { isUsual }: Shape
 
 /** Returns the first few lines that differ in shape, in the journal's order. */
 function pickDistinct(mostRelevantFirst: readonly Bucket[]): readonly Bucket[] {
-  const distinct = [...groupBy(mostRelevantFirst, ({ template }) => template.shape).values()].map(([bucket]) => bucket);
+  const distinct = uniqueBy(mostRelevantFirst, ({ template }) => template.shape);
   return distinct.slice(0, MAX_LAST_LINES).sort((a, b) => a.lastPlace - b.lastPlace);
 }
 

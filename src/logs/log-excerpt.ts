@@ -1,6 +1,7 @@
 /** Picks the few lines of a log that matter. Showing several is safer than relying on a pattern to pick the right one. */
 
 import { groupBy } from '../util/collections/group-by.ts';
+import { uniqueBy } from '../util/collections/unique.ts';
 import { classifyLogLine, type LineKind, type LogWording, messageOf, shortenError } from './error-line.ts';
 
 export interface LogLine {
@@ -103,7 +104,7 @@ export function withoutLongRuns(lines: readonly LogLine[]): readonly LogLine[] {
 }
 
 function distinctByShape(lines: readonly JudgedLine[]): readonly JudgedLine[] {
-  return fromBothEnds([...groupBy(lines, ({ shape }) => shape).values()].map(([first]) => first));
+  return fromBothEnds(uniqueBy(lines, ({ shape }) => shape));
 }
 
 /** Reorders lines as first, last, second, and so on: causes come at the beginning, and summaries at the end. */

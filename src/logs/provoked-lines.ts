@@ -4,6 +4,7 @@
  */
 
 import { groupBy } from '../util/collections/group-by.ts';
+import { uniqueBy } from '../util/collections/unique.ts';
 import { toLineGroup } from './line-group.ts';
 import { journalShapeOf } from './line-shape.ts';
 import type { Bucket } from './tally.ts';
@@ -72,12 +73,9 @@ export function findProvokedComplaints(
     shown.filter(({ group }) => group.level !== 'info').map(({ bucket }) => wordingKey(bucket.template)),
   );
   const provoked = buckets.filter(({ isProvoked, template }) => isProvoked && !REQUEST_NOISE.test(template.text));
-  const byWording = groupBy(firstOfEachText(provoked), ({ template }) => wordingKey(template));
+  const distinct = uniqueBy(provoked, ({ template }) => template.text);
+  const byWording = groupBy(distinct, ({ template }) => wordingKey(template));
   return [...byWording]
     .filter(([wording]) => !shownWordings.has(wording))
     .map(([, [bucket]]) => ({ bucket, group: toLineGroup([bucket], 'rare', guestOf(bucket)) }));
-}
-
-function firstOfEachText(buckets: readonly Bucket[]): readonly Bucket[] {
-  return [...groupBy(buckets, ({ template }) => template.text).values()].map(([first]) => first);
 }

@@ -1,4 +1,5 @@
 /** The `group-filter` of sync and tape jobs: `type:vm`, `group:ct/200` or `regex:^vm/1`, each optionally after `exclude:`. */
+import { anyOf } from '../../util/collections/truth.ts';
 import { regexMatches } from '../../util/words/rust-regex.ts';
 
 /**
@@ -14,17 +15,12 @@ export function filterVerdicts(filters: readonly string[], groups: readonly stri
   const excludes = parsedFilters.filter((filter) => filter.excludes);
   return new Map(
     groups.map((group, index) => {
-      const included = includes.length === 0 || anyMatches(includes.map(({ matches }) => matches?.[index]));
-      const excluded = anyMatches(excludes.map(({ matches }) => matches?.[index]));
+      const included = includes.length === 0 || anyOf(includes.map(({ matches }) => matches?.[index]));
+      const excluded = anyOf(excludes.map(({ matches }) => matches?.[index]));
       if (included === false || excluded === true) return [group, false];
       return [group, included === undefined || excluded === undefined ? undefined : true];
     }),
   );
-}
-
-function anyMatches(verdicts: readonly (boolean | undefined)[]): boolean | undefined {
-  if (verdicts.includes(true)) return true;
-  return verdicts.includes(undefined) ? undefined : false;
 }
 
 /** Returns for each name whether the filter matches it, or undefined if the filter can't be evaluated. */

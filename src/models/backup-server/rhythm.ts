@@ -1,4 +1,5 @@
 /** Works out from a group's past backups when the next one is overdue. The backup server doesn't know its clients' schedules. */
+import { max } from 'd3-array';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { DEFAULT_ALLOWED_AGE_S } from '../../util/time/schedule.ts';
 
@@ -25,7 +26,7 @@ export function rhythmOf(times: readonly number[], utcOffset: number): Rhythm {
   const [newest = 0] = times;
   // Further back than a week, pruning has widened the pauses.
   const recent = times.filter((time, index) => index < 2 || time >= newest - DEFAULT_ALLOWED_AGE_S);
-  const interval = longestInterval(recent);
+  const interval = max(listPauses(recent)) ?? 0;
   const usualMaxAge = interval * PAUSES_ALLOWED + SLOW_RUN;
   const isRegular = times.length >= MIN_REGULAR_HISTORY.backups && newest - (times.at(-1) ?? 0) > MIN_REGULAR_HISTORY.span;
   if (!isRegular) return { interval: undefined, allowedAge: Math.max(usualMaxAge, DEFAULT_ALLOWED_AGE_S) };
@@ -33,8 +34,9 @@ export function rhythmOf(times: readonly number[], utcOffset: number): Rhythm {
   return { interval, allowedAge: usualMaxAge };
 }
 
-function longestInterval(times: readonly number[]): number {
-  return times.slice(1).reduce((longest, time, index) => Math.max(longest, (times[index] ?? time) - time), 0);
+/** Returns the times between one backup and the next. Both lists have the newest first. */
+export function listPauses(times: readonly number[]): readonly number[] {
+  return times.slice(1).map((time, at) => (times[at] ?? time) - time);
 }
 
 /**

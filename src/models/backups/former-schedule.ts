@@ -19,7 +19,7 @@ import type { Guest } from '../../pve/inventory/inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { allowedAge, DEFAULT_ALLOWED_AGE_S, fitsSchedule } from '../../util/time/schedule.ts';
-import { rhythmOf } from '../backup-server/rhythm.ts';
+import { listPauses, rhythmOf } from '../backup-server/rhythm.ts';
 import type { BackupCopy } from './copy.ts';
 import type { GuestRun } from './history/history.ts';
 import { findDisabledJobs } from './near-miss.ts';
@@ -104,10 +104,6 @@ function fitsMostPauses(job: BackupJob, pauses: readonly number[]): boolean {
 /** Whether the newest backups were made on five days in a row, after a weekend without any. */
 function hasJustEndedWorkingWeek(pauses: readonly number[]): boolean {
   return WORKING_WEEK_PAUSES.every((days, at) => Math.round((pauses[at] ?? 0) / DAY) === days);
-}
-
-function listPauses(times: readonly number[]): readonly number[] {
-  return times.slice(1).map((time, at) => (times[at] ?? time) - time);
 }
 
 /** Returns the longest recent pause with some slack, or undefined if the backups are too few to show a rhythm. */

@@ -6,7 +6,7 @@
  */
 
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
-import { groupBy } from '../../util/collections/group-by.ts';
+import { uniqueBy } from '../../util/collections/unique.ts';
 import { allowedAge } from '../../util/time/schedule.ts';
 import type { BackupCopy } from './copy.ts';
 import type { JobTarget } from './job-targets.ts';
@@ -43,5 +43,5 @@ export function findLateJobs(
     const timeWithoutBackup = age ?? guestAge;
     return areBackupsKnown && timeWithoutBackup > allowedAge(job) ? [{ job, storage, age, isByLogs }] : [];
   });
-  return [...groupBy(late, ({ storage }) => storage).values()].map(([first]) => first);
+  return uniqueBy(late, ({ storage }) => storage);
 }

@@ -72,14 +72,10 @@ function collectSigns(digests: readonly NodeDigest[], movesInTasks: readonly Rec
   const unloggedMoves = movesInTasks.filter((move) => !isInJournal(move, loggedMoves) && !hasUnclearOrigin(move, movesInTasks));
   const signs = [
     ...loggedFencings.map(({ node, time }): Sign => ({ node, time, source: 'journal' })),
-    ...loggedMoves.map((move): Sign => ({ node: lostNodeOf(move), time: move.time, source: 'journal', move })),
-    ...unloggedMoves.map((move): Sign => ({ node: lostNodeOf(move), time: move.time, source: 'tasks', move })),
+    ...loggedMoves.map((move): Sign => ({ node: move.from, time: move.time, source: 'journal', move })),
+    ...unloggedMoves.map((move): Sign => ({ node: move.from, time: move.time, source: 'tasks', move })),
   ];
   return signs.sort((a, b) => a.time - b.time);
-}
-
-function lostNodeOf({ from: lostNode }: Recovery): string {
-  return lostNode;
 }
 
 /** Whether HA logged this move too: up to ten minutes before the tasks show it, or up to a minute after. */
@@ -90,7 +86,7 @@ function isInJournal({ vmid, time }: Recovery, loggedMoves: readonly Recovery[])
 /** Whether the same move is listed from several nodes. If they were lost together, the tasks don't show which had the guest. */
 function hasUnclearOrigin(move: Recovery, movesInTasks: readonly Recovery[]): boolean {
   const sameMoves = movesInTasks.filter(({ vmid, time }) => vmid === move.vmid && time === move.time);
-  return sameMoves.some((other) => lostNodeOf(other) !== lostNodeOf(move));
+  return sameMoves.some((other) => other.from !== move.from);
 }
 
 /**

@@ -97,7 +97,9 @@ function placeHaGuests(
   for (const { guest, resource } of listGuestsToRecover(ha, guests)) {
     const constraints = ha.constraints?.get(resource.sid);
     const options = listNodesThatRulesAllow(ha, constraints, usableNodes, plannedNodeOf);
-    const candidates = followPlacedPartners(constraints, options, plannedNodeOf);
+    // If a member of the guest's bundle was just placed on pve2, the guest goes there too. This narrows only today's choice, and
+    // not the move's `options`: under another load, the whole bundle could go to pve3.
+    const candidates = narrowToBundleNode(constraints, options, plannedNodeOf);
     // HA breaks a tie by comparing the names as text, so pve10 comes before pve2.
     const candidateReceivers = candidates.toSorted(byText).flatMap((node) => receivers.get(node) ?? []);
     // If its rules weren't read or can't be evaluated, it could go anywhere, so no node is charged with its memory.
@@ -120,18 +122,6 @@ function listNodesThatRulesAllow(
 ): readonly string[] {
   const allowed = allowedNodes(constraints, usableNodes, plannedNodeOf);
   return narrowToBundleNode(constraints, allowed, (sid) => nodesBeforeLoss.get(sid));
-}
-
-/**
- * If a member of the guest's bundle was just placed on pve2, the guest goes there too. This narrows only today's choice, and not
- * the move's `options`: under another load, the whole bundle could go to pve3.
- */
-function followPlacedPartners(
-  constraints: HaConstraints | undefined,
-  options: readonly string[],
-  plannedNodeOf: NodeLookup,
-): readonly string[] {
-  return narrowToBundleNode(constraints, options, plannedNodeOf);
 }
 
 /** Returns the guest's move, and updates the receiver: it has one more guest, and less memory if that guest fits. */

@@ -12,7 +12,7 @@ import type { Digest, LineGroup } from '../../logs/digest.ts';
 import { beginsOrEndsIn, problemLinesIn } from '../../logs/digest-lines.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
-import { groupBy } from '../../util/collections/group-by.ts';
+import { uniqueBy } from '../../util/collections/unique.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import { lengthOf, type Period, widened } from '../../util/time/period.ts';
 
@@ -114,5 +114,5 @@ function wordsOfUnitsIn(line: string): readonly string[] {
 
 /** Drops repeated lines, which occur when lists that were selected separately are joined. */
 export function distinctLines(lines: readonly LineGroup[]): readonly LineGroup[] {
-  return [...groupBy(lines, ({ program, example }) => `${program} ${example}`).values()].map(([first]) => first);
+  return uniqueBy(lines, ({ program, example }) => `${program} ${example}`);
 }

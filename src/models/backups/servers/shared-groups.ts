@@ -20,6 +20,7 @@ import { jobSelects } from '../../../pve/backups/job-coverage.ts';
 import { type BackupJob, targetStorageOn } from '../../../pve/backups/read-jobs.ts';
 import { isDefinedFor } from '../../../pve/inventory/storage-kinds.ts';
 import type { IdentityDetails } from '../../../pve/maintenance/read-cluster-identity.ts';
+import { allOf, anyOf, type Truth } from '../../../util/collections/truth.ts';
 import { areKnownToDiffer } from '../../../util/known-to-differ.ts';
 import { groupKey, type ServerGroup } from '../../backup-server/read-survey.ts';
 import { canWrite, type GroupSharing } from './listing.ts';
@@ -36,9 +37,6 @@ export interface Writer extends ClusterClaims, Pick<IdentityDetails, 'identity' 
 }
 
 type Member = Writer['members'][number];
-
-/** Yes, no, or undefined for unknown. `allOf` and `anyOf` combine such values. */
-type Truth = boolean | undefined;
 
 /**
  * Returns the other clusters that each group is `sharedWith`, and the groups for which that is `undecided`.
@@ -116,14 +114,4 @@ function haveNoNodeInCommon(one: Writer, other: Writer): boolean {
   const mayBeSameNode = (a: Member, b: Member): boolean => a.node === b.node && !areKnownToDiffer(a.ip, b.ip);
   const mayShareNode = one.members.some((a) => other.members.some((b) => mayBeSameNode(a, b)));
   return areNodesKnown && !mayShareNode;
-}
-
-function allOf(truths: readonly Truth[]): Truth {
-  if (truths.includes(false)) return false;
-  return truths.includes(undefined) ? undefined : true;
-}
-
-function anyOf(truths: readonly Truth[]): Truth {
-  if (truths.includes(true)) return true;
-  return truths.includes(undefined) ? undefined : false;
 }
