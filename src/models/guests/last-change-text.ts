@@ -2,7 +2,6 @@
 
 import { formatDuration } from '../../answer/units.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
-import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { type Actor, type LastChange, SYSTEM_USER } from './power-change.ts';
 
 export function actorText(actor: Actor): string {
@@ -22,11 +21,6 @@ export function actorText(actor: Actor): string {
   }
 }
 
-/** Names who stopped a guest. The node's own tasks of that time weren't read, so a stop by root can be anyone's. */
-function stopperText({ user = 'an unknown user' }: Task): string {
-  return user === SYSTEM_USER ? `${SYSTEM_USER} (or a backup, HA or the node's shutdown)` : user;
-}
-
 /** @param isExplained whether the answer says elsewhere why the guest went down */
 export function describeLastChange(change: LastChange, guest: Guest, now: number, isExplained: boolean): string {
   const ago: AgeFormatter = (at = now) => `${formatDuration(Math.max(0, now - at))} ago`;
@@ -39,14 +33,13 @@ export function describeLastChange(change: LastChange, guest: Guest, now: number
 type AgeFormatter = (time: number | undefined) => string;
 
 function describeChangeByActor(change: LastChange, actor: Actor, ago: AgeFormatter, isExplained: boolean): string {
-  const { event, time, earlierStart, earlierStop, circumstance } = change;
+  const { event, time, earlierStart, circumstance } = change;
   if (circumstance === 'reboot')
     return `it was shut down ${ago(time)} for a reboot by ${actorText(actor)}, and didn't start again`;
   const fact = `it was ${event} ${ago(time)} by ${actorText(actor)}`;
   const isHaAlone = actor.kind === 'HA' && actor.user === undefined;
   if (isHaAlone && event === 'migrated')
     return `${fact} with no request on record, as happens for failback, a rule or maintenance`;
-  if (earlierStop !== undefined) return `${fact}, after ${stopperText(earlierStop)} had stopped it ${ago(earlierStop.start)}`;
   if (earlierStart === undefined) return fact;
   const haNote = isHaAlone && !isExplained ? ' (HA restarts a guest even after a shutdown from inside)' : '';
   return `${fact}, after it had gone down without a task${haNote}`;

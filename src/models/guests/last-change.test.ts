@@ -3,7 +3,6 @@ import { DAY, guest, HOUR, NOW, task } from '../../../test/support/health-facts.
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { lastChangeOf, stoppedUnexpectedly, withStopTime } from './last-change.ts';
-import { describeLastChange } from './last-change-text.ts';
 import { endedUnexpectedly } from './logged-stop.ts';
 import { findUnfulfilledStart } from './read-last-starts.ts';
 
@@ -145,28 +144,6 @@ test.each([
   [false, UNDER_HA, [ran('qmstart', HOUR), ran('qmstart', 2 * HOUR, { state: 'failed' })]],
 ])('going down without a task is %s for %j (%#)', (expected, state, tasks) => {
   expect(stoppedUnexpectedly(change(state, tasks))).toBe(expected);
-});
-
-test("a start by HA doesn't tell of the stop before it", () => {
-  expect(change(UNDER_HA, [ran('qmstart', HOUR), ran('qmshutdown', 2 * HOUR, ANN)])).toMatchObject({ earlierStop: undefined });
-});
-
-test.each([
-  ['root@pam', true],
-  ['saver@pve', false],
-])("whether an earlier stop by %s may have been a backup's", (user, mayBe) => {
-  const last = change({ uptime: HOUR }, [ran('qmstart', HOUR, ANN), ran('qmshutdown', 2 * HOUR, { user })]);
-  expect(last && describeLastChange(last, guest(100), NOW, false).includes('backup')).toBe(mayBe);
-});
-
-test.each([
-  ['another user', HOUR, { user: 'saver@pve' }, true],
-  ['the same user', HOUR, ANN, false],
-  ['another user, in vain', HOUR, { user: 'saver@pve', state: 'failed' }, false],
-  ['another user, before a start of long ago', 9 * DAY, { user: 'saver@pve' }, false],
-] as const)('whether a start tells of the stop by %s', (_, uptime, part, isTold) => {
-  const stop = ran('qmshutdown', uptime + HOUR, part);
-  expect(change({ uptime }, [ran('qmstart', uptime, ANN), stop])?.earlierStop).toBe(isTold ? stop : undefined);
 });
 
 const job = (ago: number): Task => ran('vzdump', ago, { id: undefined, end: NOW - 100 });

@@ -96,14 +96,11 @@ function findRestart(
 }
 
 function startByTask(time: number, startTask: Task, facts: PowerFacts): LastChange {
-  const actor = actorOf(startTask, facts);
   const isRecent = facts.now - time < RECENT_TASK_S;
   const previous = isRecent ? changeBeforeStart(startTask, facts.tasks) : undefined;
   // Two starts without a stop between them mean that the guest went down without a task. Only then is `earlierStart` set.
   const earlierStart = previous !== undefined && isTaskType(previous, 'start') ? previous : undefined;
-  // One user has started what another had stopped.
-  const earlierStop = actor.kind === 'user' && isStopByAnother(previous, actor.user) ? previous : undefined;
-  return { event: 'started', time, by: actor, task: startTask, earlierStart, earlierStop };
+  return { event: 'started', time, by: actorOf(startTask, facts), task: startTask, earlierStart };
 }
 
 /** Explains a start that has no start task of its own. */
@@ -137,10 +134,6 @@ function changeBeforeStart(startTask: Task, tasks: readonly Task[]): Task | unde
   return earlier.find(
     (task) => (stopsGuest(task) && !isTaskType(task, 'ha-stop')) || (isTaskType(task, 'start') && hasSucceeded(task)),
   );
-}
-
-function isStopByAnother(task: Task | undefined, user: string | undefined): boolean {
-  return task !== undefined && isTaskType(task, 'stop', 'shutdown') && hasSucceeded(task) && task.user !== user;
 }
 
 function lastStop(facts: PowerFacts): LastChange | undefined {
