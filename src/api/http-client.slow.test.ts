@@ -1,9 +1,10 @@
+import type { IncomingMessage } from 'node:http';
 import { Agent, get } from 'node:https';
 import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { expect, test } from 'vitest';
 import { openHarness } from '../../test/support/harness.ts';
 import { openTcpProxy } from '../../test/support/tcp-proxy.ts';
-import { readResponse } from './http-client.ts';
+import { headersFor, readResponse } from './http-client.ts';
 import { tlsOptions } from './tls.ts';
 
 test('connections are kept alive, even after a relayed response with `Connection: close`', async () => {
@@ -28,4 +29,17 @@ test("a later connection still shows the certificate's dates, although a CA veri
   await demo.close();
   expect(first.certificate.notBefore).toBeLessThan(first.certificate.notAfter);
   expect(second.certificate).toEqual(first.certificate);
+});
+
+test('a long response arrives compressed, and is read as text', async () => {
+  const demo = await startDemoCluster({ authDelayMs: 0, coarseHistory: true });
+  const { id, secret } = demo.token('auditor');
+  const options = { ca: demo.ca, headers: headersFor(`PVEAPIToken=${id}=${secret}`, undefined) };
+  const response = await new Promise<IncomingMessage>((resolve) =>
+    get(`${demo.url}/api2/json/cluster/resources`, options, resolve),
+  );
+  const { body } = await readResponse(response);
+  await demo.close();
+  expect(JSON.parse(body).data.length).toBeGreaterThan(0);
+  expect(Number(response.headers['content-length'])).toBeLessThan(body.length / 4);
 });
