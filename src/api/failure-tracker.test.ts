@@ -2,6 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { pve } from '../pve/api/product.ts';
 import { routeOf } from '../pve/api/routes.ts';
 import { createFailureTracker } from './failure-tracker.ts';
+import { createLimits } from './limits.ts';
 import { TransportError } from './transport-error.ts';
 
 test.each([
@@ -10,7 +11,7 @@ test.each([
 ])('a request that is abandoned after a long wait %s', async (_, unverifiedCaller, trips) => {
   let elapsedMs = 0;
   const breaker = { trip: vi.fn(), endProbe: vi.fn() };
-  const send = createFailureTracker(pve, breaker, {}, { elapsed: () => elapsedMs }, 30_000);
+  const send = createFailureTracker(pve, breaker, createLimits(), { elapsed: () => elapsedMs }, 30_000);
   const route = routeOf('/nodes/{node}/status', { node: 'pve1' });
   const abandon = () => {
     elapsedMs = 30_000;
@@ -27,7 +28,7 @@ test.each([
 ])('a probe ends as %s after %i ms', async (outcome, ms, ask) => {
   const times = [0];
   const breaker = { trip: vi.fn(), endProbe: vi.fn() };
-  const send = createFailureTracker(pve, breaker, {}, { elapsed: () => times.pop() ?? ms }, 30_000);
+  const send = createFailureTracker(pve, breaker, createLimits(), { elapsed: () => times.pop() ?? ms }, 30_000);
   const route = routeOf('/version', {});
   await expect(send({ route, signal: AbortSignal.abort() }, ask)).rejects.toThrow();
   expect(breaker.endProbe).toHaveBeenCalledExactlyOnceWith(route, outcome);

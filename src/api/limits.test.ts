@@ -7,6 +7,7 @@ import { systemClock } from '../util/time/clock.ts';
 import { createConnection } from './connection.ts';
 import { toApiError } from './errors.ts';
 import type { OpenSender } from './http-client.ts';
+import { createLimits } from './limits.ts';
 import { createSession } from './session.ts';
 import { TransportError } from './transport-error.ts';
 
@@ -16,21 +17,21 @@ afterEach(() => void vi.useRealTimers());
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** @param react decides on a request by its path and by how often that has been asked for */
-function clusterThat(react: (path: string, nth: number) => { ms?: number; status?: number; reason?: string }) {
+function clusterThat(react: (path: string, nth: number) => { ms?: number; status?: number; reason?: string; isFar?: boolean }) {
   const asked: string[] = [];
   const load = { now: 0, peak: 0 };
   const open: OpenSender = () => ({
     async get(url, _authorization, { timeoutMs }) {
       const path = new URL(url).pathname.replace('/api2/json', '');
       asked.push(path);
-      const { ms = 10, status = 200, reason = '' } = react(path, asked.filter((other) => other === path).length);
+      const { ms = 10, status = 200, reason = '', isFar } = react(path, asked.filter((other) => other === path).length);
       const weight = path.startsWith('/nodes/pve2/') ? 1 : 0;
       load.now += weight;
       load.peak = Math.max(load.peak, load.now);
       await sleep(Math.min(ms, timeoutMs));
       load.now -= weight;
       if (ms > timeoutMs) throw new TransportError('timeout', 'no answer');
-      return { status, reason, contentType: '', body: '{"data":{}}', serverTime: undefined };
+      return { status, reason, contentType: '', body: '{"data":{}}', serverTime: undefined, wasMostlyOnWire: isFar };
     },
     close: async () => undefined,
   });
@@ -137,4 +138,53 @@ test.each([
     outcome(withCache(call(), { ms: 60_000, oldResponses: 'all' }).get('/nodes/{node}/qemu/{vmid}/agent/get-fsinfo', GUEST));
   expect(await ask()).toBe(await ask());
   expect(asked).toHaveLength(requests);
+});
+
+test('a distant node gets six requests at a time, and three again after one slow reply', async () => {
+  let isFar = true;
+  const cluster = clusterThat(() => ({ isFar }));
+  expect(await peakOfScan(cluster)).toBe(6);
+  isFar = false;
+  await cluster.call().get(CONFIG, GUEST);
+  expect(await peakOfScan(cluster)).toBe(3);
+});
+
+test('a distant node that falls silent gets its usual limits again', async () => {
+  let ms = 10;
+  const cluster = clusterThat((path) => ({ isFar: true, ms: path.includes('pve2') ? ms : 10 }));
+  await peakOfScan(cluster);
+  expect(cluster.call().session.widthOf('pve2')).toBe(2);
+  ms = 60_000;
+  await outcome(cluster.call().get(CONFIG, GUEST));
+  expect(cluster.call().session.widthOf('pve2')).toBe(1);
+});
+
+test.each([
+  ['near', 1, {}, 8],
+  ['distant', 2, {}, 16],
+  ['distant, and they can hang', 2, { blocking: {} }, 8],
+])('a cluster that is %s', async (_, width, kind, expected) => {
+  const limits = createLimits();
+  limits.setWidth({}, width);
+  let running = 0;
+  for (let node = 0; node < 30; node += 1)
+    limits.run({ node: `pve${node}`, ...kind }, () => {
+      running += 1;
+      return sleep(100);
+    });
+  await sleep(1);
+  expect(running).toBe(expected);
+});
+
+test("a node that hasn't answered yet gets two requests, however distant the cluster is", async () => {
+  const limits = createLimits();
+  limits.setWidth({ node: 'pve1' }, 2);
+  let running = 0;
+  for (let request = 0; request < 10; request += 1)
+    limits.run({ node: 'pve2' }, () => {
+      running += 1;
+      return sleep(100);
+    });
+  await sleep(1);
+  expect(running).toBe(2);
 });

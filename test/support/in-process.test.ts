@@ -19,8 +19,8 @@ afterAll(async () => {
 
 async function ask(way: Sender, path: string, header = headerOf('auditor'), timeoutMs = 5_000): Promise<RawResponse> {
   const response = await way.get(`${served.url}/api2/json${path}`, header, { signal: new AbortController().signal, timeoutMs });
-  // Only a connection has a certificate.
-  return { ...response, certificate: undefined };
+  // Only a connection has a certificate and a round trip.
+  return { ...response, certificate: undefined, wasMostlyOnWire: undefined };
 }
 
 function headerOf(role: 'auditor' | 'noacl'): string {

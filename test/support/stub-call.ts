@@ -44,6 +44,7 @@ export function stubCall(answer: StubAnswer, release = '9.3.1', clock: Clock = c
       return { data, total: undefined, changes: undefined, chars: 1, redacted: 0, clockOffset: 0, at: clock.now() };
     },
     last: () => undefined,
+    widthOf: () => 1,
     release: async () => parseRelease(release),
     isUnverified: () => false,
     cacheSize: () => 0,

@@ -36,7 +36,7 @@ export async function readInPasses(call: Call, nodeData: Pass, agentData: Pass):
 
 /** Reads the guests, first those that the previous report didn't reach. The result's `left` has those that time ran out for. */
 function readPass(call: Call, kind: BacklogKind, { guests, read }: Pass): Promise<FanOut<Guest, void>> {
-  const enqueue = createGuestQueue(call, CONCURRENT_GUESTS_PER_NODE);
+  const enqueue = createGuestQueue(call, (node) => CONCURRENT_GUESTS_PER_NODE * call.session.widthOf(node));
   const ordered = backlogFirst(call.backlog, kind, guests, backlogName);
   return eachGuest(call, ordered, (_, guest) => enqueue(guest, read));
 }

@@ -78,3 +78,17 @@ test("frozen VMs leave one of their node's three workers free", async () => {
   await clock.sleep(5_000);
   expect(await outcomes).toEqual(['read', 'read', 'read']);
 });
+
+test.each([
+  [1, 'qemu/{vmid}/pending', 3],
+  [2, 'qemu/{vmid}/pending', 6],
+  [2, 'qemu/{vmid}/status/current', 2],
+  [2, 'lxc/{vmid}/status/current', 3],
+])('at width %i, %s is read for %i guests of a node at a time', async (width, path, expected) => {
+  let open = 0;
+  const call = stubCall(() => new Promise(() => (open += 1)), undefined, clock);
+  const { get } = paced({ ...call, session: { ...call.session, widthOf: () => width } }, true);
+  for (let vmid = 100; vmid < 110; vmid += 1) get(`/nodes/{node}/${path}`, { node: 'n1', vmid });
+  await new Promise(setImmediate);
+  expect(open).toBe(expected);
+});

@@ -3,7 +3,6 @@
  * VM even longer, while a configuration is only a file on the node.
  */
 
-import pLimit, { type LimitFunction } from 'p-limit';
 import { isOutOfTime, withTimeout } from '../../api/call.ts';
 import { outOfTimeError } from '../../api/errors.ts';
 import { eachGuest } from '../../api/fan-out.ts';
@@ -11,6 +10,7 @@ import type { ReadProblem } from '../../api/reading.ts';
 import { SLOTS } from '../../api/workers/limiter.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
+import { createQueues } from '../../util/queues.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 
 /** One round of reads: the guests that it covers, and what to read for each. */
@@ -22,13 +22,9 @@ export interface Pass {
 type GuestQueue = (guest: Guest, read: Pass['read']) => Promise<void>;
 
 /** Returns a function that reads only so many guests of a node at a time, and starts none once time is up. */
-export function createGuestQueue(call: Call, guestsPerNode: number): GuestQueue {
-  const queues = new Map<string, LimitFunction>();
-  return (guest, read) => {
-    const queue = queues.get(guest.node) ?? pLimit(guestsPerNode);
-    queues.set(guest.node, queue);
-    return queue(() => (isOutOfTime(call) ? Promise.reject(outOfTimeError()) : read(guest)));
-  };
+export function createGuestQueue(call: Call, guestsOn: (node: string) => number): GuestQueue {
+  const enqueue = createQueues(guestsOn);
+  return (guest, read) => enqueue(guest.node, () => (isOutOfTime(call) ? Promise.reject(outOfTimeError()) : read(guest)));
 }
 
 /**
@@ -36,7 +32,7 @@ export function createGuestQueue(call: Call, guestsPerNode: number): GuestQueue 
  * agent that has answered doesn't wait again behind the silent ones. Containers and stopped VMs skip the queue.
  */
 export function createVmQueue(call: Call): GuestQueue {
-  const enqueue = createGuestQueue(call, SLOTS);
+  const enqueue = createGuestQueue(call, () => SLOTS);
   return (guest, read) => (guest.type === 'qemu' && guest.status !== 'stopped' ? enqueue(guest, read) : read(guest));
 }
 
