@@ -25,9 +25,9 @@ async function tryOneList(call: Call, isRefusalLikely: boolean): Promise<Reading
   const candidates = isRefusalLikely ? [...local, ...storages] : local;
   for (const { node, storage, plugin } of candidates) {
     // Skip a storage whose backups the token has the privileges to list: it can't show the refusal.
-    if (await call.rights.has('Datastore.Allocate', `/storage/${storage}`)) continue;
-    const canAllocateSpace = await call.rights.has('Datastore.AllocateSpace', `/storage/${storage}`);
-    if (canAllocateSpace && (await call.rights.has('VM.Backup', '/vms'))) continue;
+    const held = await call.rights.atVisible(`/storage/${storage}`);
+    if (held.has('Datastore.Allocate')) continue;
+    if (held.has('Datastore.AllocateSpace') && (await call.rights.has('VM.Backup', '/vms'))) continue;
     // Likewise, ask about a guest for which the token lacks them.
     const listableVmids = await listedGuests(call, storage, inventory.guests);
     const guest = inventory.guests.find(({ vmid }) => !listableVmids.has(vmid));

@@ -9,7 +9,9 @@ import { boolOf, byText, commaList, numberOf, rawOf, textOf } from '../../api/le
 import { problemGaps } from '../../api/make-gaps.ts';
 import { clausesOf, coverageOf, type Gaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
+import { readEarly } from '../../pve/api/read-early.ts';
 import { type HeldPrivileges, parseAcl, parsePermissions, parseRoles } from '../../pve/api/rights.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { awaitAll } from '../../util/await-all.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
@@ -28,24 +30,18 @@ import { areasOf, type OwnerFacts, type Reach, type Read } from './token-areas.t
 export async function readTokenAccess(call: Call): Promise<Reading<TokenAccess>> {
   const { identity } = call.session;
   const user = userOf(identity);
-  const release = await call.release();
-  const permissions = parsePermissions((await call.get('/access/permissions', {})).data);
+  readEarly(call, readInventory);
+  const [release, { data: listed }] = await awaitAll([call.release(), call.get('/access/permissions', {})]);
+  const permissions = parsePermissions(listed);
   const reads = areasOf(release).flatMap((area) => area.reads);
-  const [reaches, roles, seesAcl, owner, refusal, inherited] = await Promise.all([
+  const [reaches, roles, [acl, ownerPermissions], owner, refusal, inherited] = await Promise.all([
     Promise.all(reads.map(async (read) => [read, await readWidestReach(call, read, permissions)] as const)),
     attempt({}, async () => parseRoles((await call.get('/access/roles', {})).data)),
-    call.rights.has('Sys.Audit', '/access'),
+    readAclAndOwnerPermissions(call, user),
     readOwner(call, user, tokenNameOf(identity)),
     readIsListRefused(call),
     readInheritedPermissions(call, permissions),
   ]);
-  // Without Sys.Audit on /access, the API returns an empty ACL and refuses to show the user's permissions.
-  const [acl, ownerPermissions] = seesAcl
-    ? await Promise.all([
-        attempt({}, async () => parseAcl((await call.get('/access/acl', {})).data)),
-        attempt({}, async () => parsePermissions((await call.get('/access/permissions', {}, { userid: user })).data)),
-      ])
-    : [NOT_ASKED, NOT_ASKED];
   // Look up each `Read` by value rather than by identity, because `areasOf` creates new objects on every call.
   const reachByRead = new Map(reaches.map(([read, readReach]) => [keyOf(read), readReach]));
   const access = assessToken({
@@ -60,6 +56,15 @@ export async function readTokenAccess(call: Call): Promise<Reading<TokenAccess>>
     roles: roles.data ?? new Map(),
   });
   return withGaps(access, roles, acl, ownerPermissions, owner, refusal);
+}
+
+/** Without Sys.Audit on /access, the API returns an empty ACL and refuses to show the user's permissions. */
+async function readAclAndOwnerPermissions(call: Call, user: string) {
+  if (!(await call.rights.has('Sys.Audit', '/access'))) return [NOT_ASKED, NOT_ASKED] as const;
+  return Promise.all([
+    attempt({}, async () => parseAcl((await call.get('/access/acl', {})).data)),
+    attempt({}, async () => parsePermissions((await call.get('/access/permissions', {}, { userid: user })).data)),
+  ]);
 }
 
 /** The ACL paths with nothing below them. They can be many, because no privilege propagates on a pool's members. */

@@ -1,9 +1,9 @@
 /** Finds the VMs that are frozen, crashed inside or paused now, as the health checks judge it, and since when. */
 
 import { attempt, attemptReading } from '../../api/attempt.ts';
-import { eachGuest } from '../../api/fan-out.ts';
+import { collectOutcomes } from '../../api/fan-out.ts';
 import { capGaps, deniedAsHidden } from '../../api/make-gaps.ts';
-import { type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { RankedFinding } from '../../findings/check.ts';
 import { CHECK, type CheckId } from '../../findings/check-ids.ts';
 import { healthChecks } from '../../health/all-checks.ts';
@@ -17,6 +17,7 @@ import { withLiveGuests } from '../../models/guests/live-guests.ts';
 import { type Call, failingFast } from '../../pve/api/call.ts';
 import { type GuestStatus, readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { HALTED, isActive } from '../../pve/inventory/guest-state.ts';
+import { readInWindow } from '../../pve/inventory/guest-window.ts';
 import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { readLastActivity } from './read-last-activity.ts';
 
@@ -90,21 +91,19 @@ function findSuspects(vms: readonly Guest[], liveGuests: readonly Guest[], clock
 }
 
 /**
- * Reads the VMs' live status in batches. Stops once `MAX_SUSPECTS` QEMU monitors have failed to respond, because each of
- * them holds a pvedaemon worker for 3 s.
+ * Reads the VMs' live status. Asks no more once `MAX_SUSPECTS` QEMU monitors have failed to respond, because each of them
+ * holds a pvedaemon worker for 3 s.
  */
 async function readStatuses(call: Call, vms: readonly Guest[]): Promise<Statuses> {
   const data = new Map<number, GuestStatus>();
-  const gaps: Gaps[] = [];
-  const remainingVms = [...vms];
-  // A status is only a guess if the VM's monitor didn't respond.
-  const countSilentMonitors = (): number => [...data.values()].filter(({ isQemuSilent }) => isQemuSilent).length;
-  while (remainingVms.length > 0 && countSilentMonitors() < MAX_SUSPECTS) {
-    const batch = await eachGuest(call, remainingVms.splice(0, MAX_SUSPECTS), readGuestStatus);
-    for (const result of batch.results) data.set(result.item.vmid, result.data);
-    gaps.push(batch.gaps);
+  let isCut = false;
+  async function readUnlessCut(vm: Guest): Promise<void> {
+    // A status is only a guess if the VM's monitor didn't respond.
+    isCut ||= [...data.values()].filter(({ isQemuSilent }) => isQemuSilent).length >= MAX_SUSPECTS;
+    if (!isCut) data.set(vm.vmid, await readGuestStatus(call, vm));
   }
-  return { ...withGaps(data, ...gaps), isCut: remainingVms.length > 0 };
+  const outcomes = await readInWindow(call, vms, readUnlessCut, MAX_SUSPECTS);
+  return { ...withGaps(data, collectOutcomes(outcomes, ({ node, vmid }) => ({ node, vmid })).gaps), isCut };
 }
 
 /** A cheap first test that picks the VMs worth the checks' requests. The checks give the verdict. */

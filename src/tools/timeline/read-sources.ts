@@ -3,8 +3,10 @@
  * so there are three stages:
  *
  * 1. the tasks, the cluster log, and the nodes' crashes, shutdowns, HA status, replication, metrics and package updates;
- * 2. the logs of failed tasks and the journals, which need stage 1; the guests that hang; a guest's backups and configuration;
+ * 2. the logs of failed tasks and the journals, which need stage 1; a guest's backups and configuration;
  * 3. what needs the journals: the guests that went down without a task, and which lines concern the guest that was asked about.
+ *
+ * The search for guests that hang needs nothing, and runs beside the stages.
  *
  * For a guest that migrated from hv1 to hv2 in the period, stage 1 finds the migration, stage 2 reads the journals of both nodes,
  * and stage 3 narrows each to the guest.
@@ -101,13 +103,19 @@ export async function readTimelineSources(
   inventory: Inventory,
   query: TimelineQuery,
 ): Promise<Reading<TimelineSources>> {
-  const first = await readFirstStage(call, inventory, query);
-  const second = await readSecondStage(call, inventory, query, first);
+  const nodes = nodesInScope(inventory, query);
+  const guestsOnNodes = guestsInScope(inventory, query).filter(({ node }) => nodes.includes(node));
+  const firstStage = readFirstStage(call, inventory, query);
+  const [first, second, hangs] = await Promise.all([
+    firstStage,
+    firstStage.then((results) => readSecondStage(call, inventory, query, results)),
+    readHangs(call, inventory, guestsOnNodes, query.from),
+  ]);
   const third = await readThirdStage(call, inventory, query, first.tasks, second);
 
   const { guest } = query;
   const { crashes, shutdowns, ha, replication, metrics, updates } = first.nodeSources.data;
-  const { evidence, backups, log, origins, whereabouts, hangs } = second.details.data;
+  const { evidence, backups, log, origins, whereabouts } = second.details.data;
   const sources: TimelineSources = {
     tasks: first.taskList.data?.tasks,
     moreTasks: first.taskList.data?.mayHaveOlder ?? false,
@@ -126,12 +134,12 @@ export async function readTimelineSources(
     replication: replication?.jobs.filter(({ job }) => guest === undefined || job.vmid === guest.vmid),
     metrics,
     deaths: third.deaths,
-    hangs,
+    hangs: hangs.data,
     updates: [...updates.values()].flat(),
   };
   // The configuration serves only to interpret journals, so its gaps count only if one was read.
   const configGaps = whereabouts.digests.length > 0 ? second.config : NO_GAPS;
-  return withGaps(sources, second.details, configGaps, ...third.gaps, first.nodeSources);
+  return withGaps(sources, second.details, hangs, configGaps, ...third.gaps, first.nodeSources);
 }
 
 type FirstStage = Awaited<ReturnType<typeof readFirstStage>>;
@@ -149,11 +157,9 @@ async function readFirstStage(call: Call, inventory: Inventory, query: TimelineQ
 }
 
 async function readSecondStage(call: Call, inventory: Inventory, query: TimelineQuery, first: FirstStage) {
-  const { from, guest } = query;
+  const { guest } = query;
   const { tasks } = first;
   const { ha, crashes } = first.nodeSources.data;
-  const nodes = nodesInScope(inventory, query);
-  const guestsOnNodes = guestsInScope(inventory, query).filter(({ node }) => nodes.includes(node));
   // `taskList` and `log` have been read already, and are passed in so that their gaps are merged too.
   const [details, config] = await Promise.all([
     gather({
@@ -167,7 +173,6 @@ async function readSecondStage(call: Call, inventory: Inventory, query: Timeline
       origins: readTaskOrigins(call, inventory, tasks, query),
       // This has the journals, the fencings, and the nodes that the guest was on.
       whereabouts: readWhereabouts(call, inventory, query, { tasks, ha, crashes }),
-      hangs: readHangs(call, inventory, guestsOnNodes, from),
     }),
     guest === undefined ? NOT_ASKED : readConfig(call, guest, onlineNodes(inventory)),
   ]);

@@ -32,6 +32,11 @@ test.each([
   ['search_inventory', { query: 'web-01' }, 2, 2],
   ['get_guest_status', { vmid: 100 }, 2, 1],
   ['get_guest_config', { vmid: 100 }, 3, 1],
+  // These start independent reads together.
+  ['check_token_access', {}, 4, 4],
+  ['explain_firewall_path', { source: '192.0.2.7', vmid: 100, port: 22 }, 7, 7],
+  ['get_incident_timeline', {}, 13, 13],
+  ['list_node_network', {}, 5, 5],
 ])('%s %j takes %i round trips on the first call and %i later', async (tool, args, first, later) => {
   expect(await roundTrips(tool, args)).toEqual({ first, later });
 });

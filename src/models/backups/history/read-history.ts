@@ -78,11 +78,12 @@ const listTasks = oncePerCall(
     const list = await attemptPart(withTimeoutUnlessReport(call, timeLimitMs), 'the list of backup tasks', read, { node });
     const answeredNodeCount = list.data?.answered;
     const hasAnswered = answeredNodeCount === 1;
-    // Without Sys.Audit, the list has only the token's own tasks.
-    const auditPrivilege = hasAnswered
-      ? await attempt({ node }, () => call.rights.has('Sys.Audit', `/nodes/${node}`))
+    // Without Sys.Audit, the list has only the token's own tasks. Metrics show that the token can see the node.
+    const isVisible = inventory.nodes.some((listed) => listed.node === node && listed.hasMetrics);
+    const held = hasAnswered
+      ? await attempt({ node }, () => call.rights[isVisible ? 'atVisible' : 'at'](`/nodes/${node}`))
       : NOT_ASKED;
-    return { ...list, hasAnswered, seesAllTasks: auditPrivilege.data };
+    return { ...list, hasAnswered, seesAllTasks: held.data?.has('Sys.Audit') };
   },
   (node) => node,
 );
