@@ -118,7 +118,7 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
     ],
     'Audits and clean-ups': [
       {
-        ask: 'How many physical cores must we license, and when do the subscriptions end?',
+        ask: 'How many physical cores must we license, and when do the subscriptions expire?',
         note: "The first line adds up the cores and sockets. An offline node's are unknown.",
         calls: one('list_nodes', { fields: ['sockets', 'physical_cores', 'subscription', 'subscription_ends'] }),
       },
@@ -134,7 +134,7 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
       },
       {
         ask: 'Has anyone tried to break in?',
-        note: 'Needs Sys.Syslog. For each address, `failed` counts its failed attempts, and `succeeded` its SSH logins.',
+        note: 'Needs Sys.Syslog. In each row, `failed` counts the failed attempts, and `succeeded` the logins.',
         as: 'logs',
         calls: one('review_access', { list: 'logins', since: '7d' }),
       },

@@ -134,7 +134,7 @@ export const TOOL_NOTES: Readonly<Record<string, readonly string[]>> = {
   review_access: [
     '## Logins',
     '',
-    '`list=logins` needs [`Sys.Syslog`](../journal.md#logins).',
+    '`list=logins` needs [`Sys.Syslog`](../../SETUP.md#1-token).',
     '',
     '| way | counts |',
     '| --- | --- |',
