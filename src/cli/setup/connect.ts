@@ -14,7 +14,7 @@ import { askConnection, type BackupServerProposal, type ConnectionAnswers } from
 import { type Dialog, SKIP, Skipped } from './dialog.ts';
 import { preservedVariables, type SettingsFile, usesOnlySavedHosts, withAnswers } from './settings-file.ts';
 import type { SetupTarget } from './setup-targets.ts';
-import { askAboutSystemLog, reportSystemLogMismatch } from './system-log.ts';
+import { askAboutSystemLog, reportSystemLogMismatch, systemLogSteps } from './system-log.ts';
 import { SYSTEM_LOG_WEB_STEPS } from './token-steps.ts';
 import { type ConnectionTestResult, isWorking, verifyConnection } from './verify.ts';
 
@@ -29,6 +29,8 @@ export interface Connected {
   readonly variables: Environment;
   /** The result of the last test. Undefined if the user went on without one. */
   readonly checked: ConnectionTestResult | undefined;
+  /** What the user must still run on the cluster. */
+  readonly stepsLeft?: readonly string[];
 }
 
 /**
@@ -46,13 +48,19 @@ export async function connect(ui: Dialog, expectedTarget: SetupTarget, options: 
 
     const testResult = await testAnswers(ui, target, variables, options.saved);
     showTestResult(ui, token, testResult);
-    if (testResult.exit === EXIT.ok) return { target, variables, checked: testResult };
+    const connected = {
+      target,
+      variables,
+      checked: testResult,
+      stepsLeft: lacksSystemLog(token, testResult) ? systemLogSteps(token.id) : [],
+    };
+    if (testResult.exit === EXIT.ok) return connected;
 
     switch (await askNextStep(ui, target, testResult)) {
       case 'skip':
         throw new Skipped();
       case 'go':
-        return { target, variables, checked: testResult };
+        return connected;
       case 'again':
         break;
       case 'secret':
@@ -82,9 +90,12 @@ function showTestResult(ui: Dialog, token: TokenAnswers, testResult: ConnectionT
   else ui.warn(testResult.reasons.join('; '));
 }
 
+function lacksSystemLog(token: TokenAnswers, testResult: ConnectionTestResult): boolean {
+  return token.wantsSystemLog && testResult.readsSystemLog === false;
+}
+
 function announceSuccess(ui: Dialog, token: TokenAnswers, testResult: ConnectionTestResult): void {
-  const lacksSystemLog = token.wantsSystemLog && testResult.readsSystemLog === false;
-  const opening = lacksSystemLog ? 'Apart from the system log, the' : 'The';
+  const opening = lacksSystemLog(token, testResult) ? 'Apart from the system log, the' : 'The';
   const reach = testResult.scope === undefined ? 'sees everything it should' : 'sees its own guests';
   if (testResult.writePrivileges?.length) ui.info(`${opening} token ${reach}, but it isn't read-only.`);
   else ui.success(`${opening} token is set up correctly: it ${reach}, and has no extra privileges.`);

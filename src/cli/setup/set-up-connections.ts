@@ -15,7 +15,7 @@ import { CLUSTER, SERVER, SERVER_ALONE, type SetupTarget } from './setup-targets
 import { isWorking } from './verify.ts';
 import { askAndWriteSettings, writeSettings } from './write-settings.ts';
 
-export interface SavedSetup {
+export interface SavedSetup extends Pick<Connected, 'stepsLeft'> {
   /** The settings file, as a client's entry names it. */
   readonly file: string;
   /** The main connection: the cluster, or a backup server that is used alone. */
@@ -41,12 +41,12 @@ export async function setUpConnections(ui: Dialog, file: string): Promise<SavedS
 }
 
 async function setUpNew(ui: Dialog, suggestedFile: string, saved: SettingsFile | undefined): Promise<SavedSetup | undefined> {
-  const { target, variables, checked } = await connect(ui, CLUSTER, { saved });
+  const { target, variables, checked, stepsLeft } = await connect(ui, CLUSTER, { saved });
   // The cluster is saved first, so that nothing that happens with the backup server can lose it.
   const file = await askAndWriteSettings(ui, suggestedFile, target.product, variables, checked);
   if (file === undefined) return undefined;
   await offerBackupServer(ui, checked?.storages ?? [], file);
-  return { file, target, change: 'new', needsTest: !isWorking(checked) };
+  return { file, target, change: 'new', needsTest: !isWorking(checked), stepsLeft };
 }
 
 /** Goes through the saved connections. Returns undefined if there are none, or if the user wants another. */

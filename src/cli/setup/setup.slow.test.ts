@@ -32,6 +32,14 @@ const cluster = ({ url = demo.url, secret = token.secret, pin = demo.fingerprint
 const backupServer = (pin = server.fingerprint) =>
   `PBS_URL=${server.url}\nPBS_TOKEN_ID=${server.token('auditor').id}\nPBS_TOKEN_SECRET_FILE=secret\nPBS_TLS_FINGERPRINT=${pin}\n`;
 
+const NEW_CLUSTER = {
+  'Where is the cluster': demo.url,
+  'The cluster uses a Proxmox Backup Server': 'none',
+  'Is it the same?': true,
+  'API token ID': token.id,
+  "The token's secret": token.secret,
+};
+
 let home: string;
 const read = (name: string) => readFileSync(join(home, name), 'utf8');
 function save(name: string, text: string) {
@@ -354,4 +362,30 @@ test('what is left to do comes last, after the entry for the scheduler', async (
 test('it ends with the command for a report today, even without a daily one', async () => {
   const { blocks } = await visit(UNTESTED);
   expect(blocks.at(-2)).toEqual(['mcp-proxmox report --out report.html']);
+});
+
+test('the daily report is left to schedule only if the user wants one', async () => {
+  const answers = { 'Do you want a daily': true, 'Where should messages': () => Promise.reject(new Cancelled()) };
+  const [without, withReport] = [await visit(UNTESTED), await visit(UNTESTED, answers)];
+  expect(withReport.steps).toEqual([...without.steps, expect.stringContaining('daily report')]);
+});
+
+test.each([
+  ['auditor', true, true],
+  ['auditor', false, false],
+  ['logs', true, false],
+] as const)('with the token %s and the system log wanted: %s, its grant is left to do: %s', async (role, isWanted, isLeft) => {
+  const { id, secret } = demo.token(role);
+  const { steps } = await visit('', {
+    ...NEW_CLUSTER,
+    'API token ID': id,
+    "The token's secret": secret,
+    'May the token read': isWanted,
+  });
+  expect(steps.some((step) => step.startsWith('pveum'))).toBe(isLeft);
+});
+
+test('the command for a report names a settings file that is not the usual one', async () => {
+  const { blocks } = await visit('', { ...NEW_CLUSTER, 'Where should the settings': '~/other.env' });
+  expect(blocks.at(-2)).toEqual([expect.stringMatching(/ report .* --settings \S*other\.env/)]);
 });

@@ -52,7 +52,7 @@ export async function runWizard(ui: Dialog, suggestedFile: string): Promise<Exit
   if (machine === undefined)
     ui.info('The image has no scheduler. For a daily report, schedule it on the host: see docs/report.md.');
   else {
-    await scheduleReport(ui, machine);
+    if (await offerDailyReport(ui, machine)) steps.push('Schedule the daily report, as shown above.');
     ui.show('For a report now, run this and open report.html:', [commandFor('report --out report.html', file)]);
   }
   if (steps.length > 0) ui.show('Left to do:', steps);
@@ -96,7 +96,7 @@ function listRemainingSteps(
   otherEntries: readonly OtherEntry[],
   newClientSteps: readonly string[] = [],
 ): readonly string[] {
-  const steps: string[] = [];
+  const steps = [...(setup.stepsLeft ?? [])];
   if (setup.needsTest) steps.push(`Not every connection is known to work. Test them with: ${commandFor('check', setup.file)}`);
   for (const { title, file, paths } of clients) {
     if (paths === 'unfixed') steps.push(`${title}: check its entry in ${file}. ${adviseOnPaths()}`);
@@ -110,14 +110,15 @@ function listRemainingSteps(
   return [...new Set(steps), ...newClientSteps];
 }
 
-/** Offers the daily report, and shows how to schedule it. */
-async function scheduleReport(ui: Dialog, machine: Machine): Promise<void> {
+/** Offers the daily report, and shows how to schedule it. Returns whether the user wants it. */
+async function offerDailyReport(ui: Dialog, machine: Machine): Promise<boolean> {
   const job = reportJob(machine);
   if (!(await wantsDailyReport(ui, job))) {
     ui.info('For a daily report later, run setup again. For mail or Gotify, see docs/report.md.');
-    return;
+    return false;
   }
   const isTested = await offerMessages(ui, job);
   for (const { title, lines } of scheduleSteps(machine, job)) ui.show(title, lines);
   if (!isTested) ui.show('To send a test message (for mail or Gotify, see docs/report.md):', [formatTestCommand(machine, job)]);
+  return true;
 }

@@ -22,3 +22,7 @@ export function reportSystemLogMismatch(ui: Dialog, tokenId: string, wantsAccess
         'Either way, health checks then miss faults that only the log shows, such as a degraded RAID array.',
     );
 }
+
+export function systemLogSteps(tokenId: string): readonly string[] {
+  return ['To let the token read the system log, run on any node:', ...logGrantLines(tokenId)];
+}

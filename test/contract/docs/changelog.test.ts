@@ -27,3 +27,7 @@ it('the files that each of those releases saved are recorded, under its commit o
   const recorded = readdirSync('test/contract/releases/saved');
   expect(commits.filter(({ version, commit }) => !recorded.includes(commit) && !recorded.includes(version))).toEqual([]);
 });
+
+it('the newest release opens with what to do', () => {
+  expect(/^## .*?^### (.*?)$/ms.exec(changelog)?.[1]).toBe('What to do');
+});
