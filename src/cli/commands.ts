@@ -35,13 +35,9 @@ export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
   try {
     await program.parseAsync(withDefaultCommand(argv), { from: 'user' });
   } catch (thrown) {
-    if (thrown instanceof UnusableFile) {
+    if (thrown instanceof UnusableFile || thrown instanceof ConfigErrors) {
       process.stderr.write(`mcp-proxmox: ${thrown.message}\n`);
-      return EXIT.failed;
-    }
-    if (thrown instanceof ConfigErrors) {
-      process.stderr.write(`mcp-proxmox: ${thrown.message}\n`);
-      return EXIT.usage;
+      return thrown instanceof ConfigErrors ? EXIT.usage : EXIT.failed;
     }
     if (!(thrown instanceof CommanderError)) throw thrown;
     return thrown.exitCode === 0 ? EXIT.ok : EXIT.usage;

@@ -1,3 +1,4 @@
+import { counted } from '../answer/units.ts';
 import type { Settings } from '../config/settings.ts';
 import { type HttpFlags, httpOptions } from '../server/http/options.ts';
 import { serveHttp } from '../server/http.ts';
@@ -17,8 +18,10 @@ export async function runHttp(settings: Settings, flags: HttpFlags, printLine: (
     bearer: 'bearer tokens',
     proxy: 'callers identified by a proxy',
   };
-  const clusters = settings.clusters.size === 1 ? '1 cluster' : `${settings.clusters.size} clusters`;
-  printLine(`serving MCP at ${server.url}, ${clusters}; ${authDescriptions[options.auth.kind]}`);
+
+  printLine(
+    `serving MCP at ${server.url}, ${counted(settings.clusters.size, 'cluster')}; ${authDescriptions[options.auth.kind]}`,
+  );
   if (server.metricsUrl !== undefined) printLine(`metrics at ${server.metricsUrl}`);
   const signal = await waitForStopSignal();
   printLine(`${signal}: stopping`);

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { patch } from '@decimalturn/toml-patch';
 import { parse, TomlError } from 'smol-toml';
+import { isRaw } from '../../api/lenient.ts';
 import { BACKUP_SERVER_VARIABLES, CONNECTION_VARIABLES } from '../../config/variables.ts';
 import type { ClientDefinition } from './clients.ts';
 import { type ClientSnippet, listVariableNames } from './entry.ts';
@@ -139,7 +140,7 @@ function parseToml(text: string): unknown {
 }
 
 function asRecord(value: unknown): Fields | undefined {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) ? { ...value } : undefined;
+  return isRaw(value) ? { ...value } : undefined;
 }
 
 function asList(value: unknown): readonly unknown[] {
