@@ -1,6 +1,8 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { IncomingMessage } from 'node:http';
 import { Agent, get } from 'node:https';
+import { Readable } from 'node:stream';
+import { gzipSync } from 'node:zlib';
 import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { expect, test, vi } from 'vitest';
 import { openHarness } from '../../test/support/harness.ts';
@@ -48,34 +50,50 @@ test('a long response arrives compressed, and is read as text', async () => {
 });
 
 test.each([
-  ['distant', { connect: 40, handshake: 500, reply: 44 }, true],
-  ['distant and slow', { connect: 40, handshake: 40, reply: 80 }, false],
-  ['near, with a slow handshake', { connect: 1, handshake: 500, reply: 44 }, false],
-])('a server that is %s', async (_, ms, wasMostlyOnWire) => {
+  ['distant', { connect: 40, reply: 44 }, true],
+  ['distant and slow', { connect: 40, reply: 80 }, false],
+  ['near', { connect: 1, reply: 44 }, false],
+])('a server that is %s, with a slow handshake', async (_, ms, wasMostlyOnWire) => {
   const demo = await startDemoCluster({ authDelayMs: 0, coarseHistory: true });
   const { id, secret } = demo.token('auditor');
-  // The clock moves only at the client's own events, and when the server gets the request.
+  // The test moves the clock, runs the short timers, and says when a socket has connected.
   let now = 0;
-  const passes = (phase: keyof typeof ms) => () => {
-    now += ms[phase];
-  };
-  const onRequest = passes('reply');
+  const [shortTimers, sockets, connectListeners] = [[], [], []];
+  const after = (delay, run, options) => (delay < 100 ? shortTimers.push(run) : systemClock.after(delay, run, options));
   const connect = Agent.prototype.createConnection;
   const spy = vi.spyOn(Agent.prototype, 'createConnection').mockImplementation(function (...args) {
-    return connect.apply(this, args).once('connect', passes('connect')).once('secureConnect', passes('handshake'));
+    const socket = connect.apply(this, args);
+    if (sockets.push(socket) > 1) socket.once('secureConnect', () => (now += 500));
+    // The first listener is the sender's, and later ones are those of Node.js.
+    const once = socket.once.bind(socket);
+    socket.once = (name, listener) => {
+      const isSenders = name === 'connect' && connectListeners.length < sockets.length;
+      return isSenders ? connectListeners.push(listener) : once(name, listener);
+    };
+    return socket;
   });
-  subscribe('http.server.request.start', onRequest);
-  const clock = { ...systemClock, elapsed: () => now };
-  const sender = createSender({
-    tls: { verify: true, fingerprints: [], caPem: demo.ca },
-    connectMs: 5_000,
-    help: pve.help,
-    clock,
-  });
+  const tls = { verify: true, fingerprints: [], caPem: demo.ca };
+  const sender = createSender({ tls, connectMs: 5_000, help: pve.help, clock: { ...systemClock, elapsed: () => now, after } });
   const options = { signal: new AbortController().signal, timeoutMs: 5_000 };
-  const response = await sender.get(`${demo.url}/api2/json/version`, `PVEAPIToken=${id}=${secret}`, options);
+  const ask = () => sender.get(`${demo.url}/api2/json/version`, `PVEAPIToken=${id}=${secret}`, options);
+
+  await ask();
+  now = ms.connect;
+  shortTimers.pop()();
+  await new Promise(setImmediate);
+  connectListeners[0]();
+  await new Promise((closed) => sockets[0].destroy().once('close', closed));
+  const onRequest = () => (now += ms.reply);
+  subscribe('http.server.request.start', onRequest);
+  const response = await ask();
   unsubscribe('http.server.request.start', onRequest);
   spy.mockRestore();
   await Promise.all([sender.close(), demo.close()]);
   expect(response).toMatchObject({ status: 200, wasMostlyOnWire });
+});
+
+test('the limit on the size applies after unpacking', async () => {
+  const packed = gzipSync(Buffer.alloc(17 * 1024 * 1024));
+  const response = Object.assign(Readable.from([packed]), { headers: { 'content-encoding': 'gzip' } });
+  await expect(readResponse(response)).rejects.toMatchObject({ kind: 'too-large' });
 });

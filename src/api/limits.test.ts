@@ -165,6 +165,7 @@ test.each([
   ['distant, and they can hang', 2, { blocking: {} }, 8],
 ])('a cluster that is %s', async (_, width, kind, expected) => {
   const limits = createLimits();
+  limits.setWidth({}, 2);
   limits.setWidth({}, width);
   let running = 0;
   for (let node = 0; node < 30; node += 1)
@@ -186,5 +187,16 @@ test("a node that hasn't answered yet gets two requests, however distant the clu
       return sleep(100);
     });
   await sleep(1);
+  expect([running, limits.widthOf('pve2')]).toEqual([2, 1]);
+});
+
+test('a request in the background holds its place until it ends', async () => {
+  const limits = createLimits();
+  limits.countBackgroundRequest({}, sleep(100));
+  let running = 0;
+  for (let request = 0; request < 10; request += 1) limits.run({}, () => new Promise(() => (running += 1)));
+  await sleep(1);
   expect(running).toBe(2);
+  await sleep(100);
+  expect(running).toBe(3);
 });
