@@ -4,7 +4,6 @@ import { ApiError, endsCall, toApiError } from '../../api/errors.ts';
 import { boolOf, rowsOf, textOf } from '../../api/lenient.ts';
 import type { Call } from '../api/call.ts';
 import { isCephTimeout } from '../api/http-error.ts';
-import { readEarly } from '../api/read-early.ts';
 import {
   type CephDaemon,
   type CephOsdTree,
@@ -19,8 +18,6 @@ import {
   parseCephVersions,
 } from '../ceph-map/parse-ceph.ts';
 import { type Inventory, onlineNodes } from '../inventory/inventory.ts';
-import { lastInventory } from '../inventory/read-inventory.ts';
-import { isCephStorage } from '../inventory/storage-kinds.ts';
 
 /** Maximum number of nodes to try when looking for one with Ceph. */
 const MAX_NODES_TRIED = 6;
@@ -69,7 +66,6 @@ export async function readCephStatus(call: Call, online: readonly string[]): Pro
     if (!isAbsent(error)) throw error;
   }
   // The entry node has no Ceph, but another node may.
-  askAllIfCephIsUnused(call, online, readOn);
   try {
     return await firstWithCeph(call, online, readOn);
   } catch (thrown) {
@@ -136,16 +132,6 @@ function isAbsent(error: ApiError): boolean {
 }
 
 /**
- * Asks the nodes together, once one has said that it has no Ceph. If no storage uses Ceph either, they will all be asked anyway.
- * Otherwise they are left to be asked in turn, because a Ceph that hangs holds a worker of each.
- */
-function askAllIfCephIsUnused(call: Call, nodes: readonly string[], read: (node: string) => Promise<unknown>): void {
-  const mayBeUsed = lastInventory(call.session)?.storages.some(isCephStorage) ?? true;
-  if (mayBeUsed) return;
-  for (const node of nodes.slice(0, MAX_NODES_TRIED)) readEarly(call, () => read(node));
-}
-
-/**
  * Tries each node in turn until one returns the data, noting any that don't respond. If no node succeeds, throws the first error,
  * unless every node reported that it doesn't have Ceph.
  */
@@ -174,7 +160,6 @@ export async function firstWithCeph<T>(
       if (isAbsent(error)) {
         nodesWithoutCeph.push(node);
         whyAbsent = error.reason;
-        askAllIfCephIsUnused(call, nodes, read);
       } else {
         silentNodes.push(node);
         firstError ??= error;

@@ -36,7 +36,7 @@ test.each([
   ['check_token_access', {}, 4, 4],
   ['explain_firewall_path', { source: '192.0.2.7', vmid: 100, port: 22 }, 7, 7],
   ['get_incident_timeline', {}, 13, 13],
-  ['list_node_network', {}, 5, 5],
+  ['list_node_network', {}, 4, 4],
 ])('%s %j takes %i round trips on the first call and %i later', async (tool, args, first, later) => {
   expect(await roundTrips(tool, args)).toEqual({ first, later });
 });
