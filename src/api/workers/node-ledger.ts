@@ -65,7 +65,9 @@ export function createNodeLedger(
     if (request.detail['node'] !== node) return false;
     if (files().isOfServer(request)) return true;
     const [knownBoot, recordedBoot] = [bootTimes.get(node), numberOf(request.detail['bootedAt'])];
-    return knownBoot !== undefined && recordedBoot !== undefined && Math.abs(knownBoot - recordedBoot) <= SAME_BOOT_MS;
+    // A bounded request can be sent before its node's boot time is read. It soon ends, so a namesake's costs only a short wait.
+    if (recordedBoot === undefined) return isBounded(request);
+    return knownBoot !== undefined && Math.abs(knownBoot - recordedBoot) <= SAME_BOOT_MS;
   }
 
   function remove(request: RecordedRequest): void {
