@@ -100,7 +100,7 @@ describe('findings', () => {
       {
         users: [user('a@pve', { tokens: [token('a@pve!t', false, NOW + 99 * DAY)] })],
         acl: [entry('/', 'a@pve', 'Automation')],
-        tfa: [{ user: 'a@pve', enabled: ['totp'], disabled: [] }],
+        tfa: [{ user: 'a@pve', enabled: ['totp'] }],
       },
       ['warning token-not-separated a@pve!t'],
     ],
@@ -143,7 +143,7 @@ describe('findings', () => {
       {
         users: [user('a@pve')],
         acl: [entry('/', 'a@pve', 'Administrator')],
-        tfa: [{ user: 'a@pve', enabled: ['totp'], disabled: [] }],
+        tfa: [{ user: 'a@pve', enabled: ['totp'] }],
       },
       [],
     ],
@@ -152,7 +152,7 @@ describe('findings', () => {
       {
         users: [user('a@pve')],
         acl: [entry('/', 'a@pve', 'Administrator')],
-        tfa: [{ user: 'a@pve', enabled: [], disabled: ['webauthn'] }],
+        tfa: [{ user: 'a@pve', enabled: [] }],
       },
       ['warning admin-without-second-factor a@pve'],
     ],
@@ -172,7 +172,7 @@ describe('findings', () => {
       {
         users: [user('a@pve')],
         acl: [entry('/vms', 'a@pve', 'Operator')],
-        tfa: [{ user: 'a@pve', enabled: ['recovery'], disabled: [] }],
+        tfa: [{ user: 'a@pve', enabled: ['recovery'] }],
       },
       ['warning recovery-keys-only a@pve'],
     ],

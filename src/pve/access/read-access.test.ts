@@ -61,13 +61,13 @@ test('roles: a role without privileges is kept', () => {
   ]);
 });
 
-test('second factors: disabled ones are listed separately', () => {
+test('second factors: disabled ones are left out', () => {
   expect(
     parseTfa([
       { userid: 'a@pve', entries: [{ type: 'totp' }, { type: 'webauthn', enable: 0 }, { type: 'recovery', enable: '1' }] },
       {},
     ]),
-  ).toEqual([{ user: 'a@pve', enabled: ['recovery', 'totp'], disabled: ['webauthn'] }]);
+  ).toEqual([{ user: 'a@pve', enabled: ['recovery', 'totp'] }]);
 });
 
 test('a user is in the groups that either list gives', async () => {

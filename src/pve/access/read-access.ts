@@ -164,18 +164,12 @@ export function parseTfa(data: unknown) {
     .flatMap((row) => {
       const user = userIdOf(row['userid']);
       if (user === undefined) return [];
-      const entries = rowsOf(row['entries']).map((entry) => ({
-        type: textOf(entry['type']) ?? 'unknown',
-        on: boolOf(entry['enable']) ?? true,
-      }));
-      const factorTypes = (on: boolean): readonly string[] =>
-        [...new Set(entries.filter((e) => e.on === on).map((e) => e.type))].sort(byText);
+      const enabledFactors = rowsOf(row['entries']).filter((entry) => boolOf(entry['enable']) ?? true);
       return [
         {
           user: cleanText(user),
           /** Enabled factor types: `totp`, `webauthn`, `recovery`, ... */
-          enabled: factorTypes(true),
-          disabled: factorTypes(false),
+          enabled: [...new Set(enabledFactors.map((entry) => textOf(entry['type']) ?? 'unknown'))].sort(byText),
         },
       ];
     })

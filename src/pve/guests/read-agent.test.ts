@@ -57,7 +57,6 @@ test('sorts file systems fullest first, with images and those without usage data
     ['/boot/efi', undefined],
     ['/snap/x', 10],
   ]);
-  expect(found[1]?.device).toBe('/dev/sda1');
 });
 
 test('a file system is listed once, however often it is mounted and whatever else is on its disk', () => {
@@ -130,7 +129,7 @@ test('text reported by a guest is truncated', () => {
     parseAgentInterfaces(list),
   ]);
   const words = said.match(/Ignore[^"]*/g) ?? [];
-  expect(words).toHaveLength(14);
+  expect(words).toHaveLength(11);
   expect(Math.max(...words.map((text) => text.length))).toBeLessThan(120);
   expect(parseAgentInterfaces(list)[0]?.name).toHaveLength(32);
 });

@@ -68,5 +68,5 @@ test("keeps a running guest's zeros", () => {
 });
 
 test.each([[null], [undefined], [[]], ['x']])('%j is read as an unknown status', (data) => {
-  expect(parseGuestStatus(data, 'lxc')).toMatchObject({ status: 'unknown', template: false, tags: [] });
+  expect(parseGuestStatus(data, 'lxc')).toMatchObject({ status: 'unknown', template: false });
 });

@@ -1,6 +1,5 @@
 import { cleaned } from '../../answer/shown-text.ts';
-import { boolOf, fractionOf, intOf, numberOf, type Raw, rawOf, tagsOf, textOf } from '../../api/lenient.ts';
-import { cleanText } from '../../redact/plain-text.ts';
+import { boolOf, fractionOf, intOf, numberOf, type Raw, rawOf, textOf } from '../../api/lenient.ts';
 import type { Call } from '../api/call.ts';
 import { isStartedOnlyForBackup } from '../inventory/guest-state.ts';
 import type { Guest, GuestType } from '../inventory/inventory.ts';
@@ -90,7 +89,6 @@ export function parseGuestStatus(data: unknown, type: GuestType, readAt = 0) {
     pid: intOf(row['pid']),
     lock,
     template: boolOf(row['template']) ?? false,
-    tags: tagsOf(row['tags']).map((tag) => cleanText(tag)),
   };
 }
 

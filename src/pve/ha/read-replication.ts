@@ -238,8 +238,6 @@ function parseJob(row: Raw) {
     disabled: boolOf(row['disable']) ?? false,
     /** The removal is tried every minute, even if the job is disabled, and normally deletes the disks on the target. */
     isBeingRemoved: textOf(row['remove_job']) !== undefined,
-    /** MB per second, if limited. */
-    rate: numberOf(row['rate']),
     comment: comment === undefined ? undefined : lineOf(decodeComment(comment)),
   };
 }

@@ -120,9 +120,9 @@ test('reads volume groups with their devices', () => {
 });
 
 test('reads data and metadata usage of thin pools', () => {
-  const row = { lv: 'data', vg: 'pve', lv_size: 800, used: '123', metadata_size: 8, metadata_used: 4, ctime: '1700000000' };
+  const row = { lv: 'data', vg: 'pve', lv_size: 800, used: '123', metadata_size: 8, metadata_used: 4 };
   expect(parseThinPools([row, {}])).toEqual([
-    { name: 'pve/data', size: 800, used: 123, metadataSize: 8, metadataUsed: 4, isActive: true, created: 1_700_000_000 },
+    { name: 'pve/data', size: 800, used: 123, metadataSize: 8, metadataUsed: 4, isActive: true },
   ]);
 });
 

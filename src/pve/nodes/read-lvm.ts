@@ -1,5 +1,5 @@
 import { cleaned, namedRows } from '../../answer/shown-text.ts';
-import { byText, listOf, numberOf, rawOf, rowsOf, timeOf } from '../../api/lenient.ts';
+import { byText, listOf, numberOf, rawOf, rowsOf } from '../../api/lenient.ts';
 import type { Call } from '../api/call.ts';
 
 export type VolumeGroup = Readonly<ReturnType<typeof parseVolumeGroups>[number]>;
@@ -59,8 +59,6 @@ export function parseThinPools(data: unknown) {
           metadataUsed: hasNoUsage ? undefined : numberOf(row['metadata_used']),
           /** `lv_state` is the fifth letter of `lvs`'s attributes. It can be `-` while only the pool's volumes are active. */
           isActive: !hasNoUsage || row['lv_state'] === 'a',
-          /** In epoch seconds. */
-          created: timeOf(row['ctime']),
         },
       ];
     })
