@@ -3,7 +3,7 @@ import { eachGuest } from '../../api/fan-out.ts';
 import { capGaps } from '../../api/make-gaps.ts';
 import { gather, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { guestCoverage } from '../../pve/inventory/inventory-gaps.ts';
 import { type Consolidation, readMetrics, type Timeframe } from '../../pve/metrics/read-metrics.ts';
 import type { GuestHistory } from './busy-guests.ts';
@@ -44,17 +44,6 @@ export async function readHistoriesOf(
   const why = `${skippedVmids.length} of ${guests.length} guests weren't compared with the rise: ${shortList(skippedVmids, MAX_NAMED_GUESTS)}`;
   const histories = data.read.results.map(({ item, data }) => ({ guest: item, points: data }));
   return withGaps(histories, gaps, capGaps(skippedVmids.length > 0, "some guests' usage", why));
-}
-
-/** Like {@link readHistoriesOf}, for the guests that are on a node now. */
-export function readGuestHistories(
-  call: Call,
-  inventory: Inventory,
-  node: string,
-  choice: HistoryChoice,
-): Promise<Reading<readonly GuestHistory[]>> {
-  const guests = inventory.guests.filter((guest) => guest.node === node);
-  return readHistoriesOf(call, guests, choice);
 }
 
 function likeliestFirst(a: Guest, b: Guest): number {

@@ -6,7 +6,7 @@ import { complaintsIn, lineText } from '../../logs/digest-lines.ts';
 import { faultTypeOf } from '../../logs/faults.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type NodeDigest, readLastDayDigests } from '../../pve/logs/read-digest.ts';
-import { groupBy } from '../../util/collections/group-by.ts';
+import { uniqueBy } from '../../util/collections/unique.ts';
 import { anyOf, wholeNamePattern } from './guest-patterns.ts';
 
 const MAX_NODES = 2;
@@ -61,7 +61,7 @@ export function pickLines(
     complaintsIn(pick(digest)).map((group, rank) => ({ node: digest.node, group, rank })),
   );
   // A line that several nodes have logged is shown once.
-  const distinct = [...groupBy(candidates, ({ group }) => `${group.program} ${group.example}`).values()].map(([first]) => first);
+  const distinct = uniqueBy(candidates, ({ group }) => `${group.program} ${group.example}`);
   return distinct
     .sort((a, b) => a.rank - b.rank)
     .slice(0, MAX_LINES)

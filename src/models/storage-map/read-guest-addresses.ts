@@ -7,6 +7,7 @@
  * with its *gaps*, which say what couldn't be read.
  */
 
+import { totalSize } from '../../answer/units.ts';
 import { capGaps } from '../../api/make-gaps.ts';
 import { type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -115,9 +116,5 @@ async function listAskableGuests(call: Call, candidates: StorageMap['configs']):
     hasAgentPrivilege !== false && canQueryAgent(guest, agentEnabled(values.get('agent')));
   return candidates
     .filter(({ guest, config }) => mayHideAddress(guest, config) && (guest.type === 'lxc' || hasAgent(guest, config)))
-    .sort((a, b) => totalDiskBytes(b.config) - totalDiskBytes(a.config));
-}
-
-function totalDiskBytes({ disks }: GuestConfig): number {
-  return disks.reduce((sum, { size = 0 }) => sum + size, 0);
+    .sort((a, b) => totalSize(b.config.disks) - totalSize(a.config.disks));
 }

@@ -1,7 +1,8 @@
-import { ApiError, toApiError } from '../../api/errors.ts';
+import { ApiError } from '../../api/errors.ts';
 import { boolOf, rowsOf } from '../../api/lenient.ts';
 import type { Gate, GateReader } from '../../api/product.ts';
 import { endpointSpec } from './endpoints.ts';
+import { ifReadable } from './node-signs.ts';
 import { NO_QUORUM } from './outages.ts';
 
 /**
@@ -31,10 +32,7 @@ export function createQuorumGate(): Gate {
 
 /** Undefined if the status can't be read. The reads that need it for its own sake report why. */
 async function readQuorate(read: GateReader, path: string): Promise<boolean | undefined> {
-  const status = await read({ path }).catch((thrown: unknown) => {
-    if (toApiError(thrown).kind === 'cancelled') throw thrown;
-    return undefined;
-  });
+  const status = await ifReadable(read({ path }));
   return quorateIn(status?.data);
 }
 

@@ -1,7 +1,7 @@
 import { sum } from '../../answer/units.ts';
 import { deniedAsHidden } from '../../api/make-gaps.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
-import { readGuestHistories } from '../../models/metrics/read-guest-histories.ts';
+import { readHistoriesOf } from '../../models/metrics/read-guest-histories.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Inventory } from '../../pve/inventory/inventory.ts';
@@ -27,8 +27,8 @@ export async function readDiskUse(
   inventory: Inventory,
   node: string,
 ): Promise<Reading<ReadonlyMap<number, DiskUse>>> {
-  const running = { ...inventory, guests: inventory.guests.filter(isActive) };
-  const { data, ...gaps } = await readGuestHistories(call, running, node, LAST_HOUR);
+  const running = inventory.guests.filter((guest) => guest.node === node && isActive(guest));
+  const { data, ...gaps } = await readHistoriesOf(call, running, LAST_HOUR);
   return withGaps(new Map(data.map(({ guest, points }) => [guest.vmid, recentUse(points)])), deniedAsHidden(gaps, 'metrics'));
 }
 

@@ -15,7 +15,7 @@ import { hasSucceeded, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
 import { hasJobErrors } from '../../../pve/tasks/task-failure.ts';
 import { isTaskType } from '../../../pve/tasks/task-types.ts';
 import { derive, derivedBy } from '../../../util/collections/derive.ts';
-import { groupBy } from '../../../util/collections/group-by.ts';
+import { uniqueBy } from '../../../util/collections/unique.ts';
 import { allowedAge } from '../../../util/time/schedule.ts';
 import { wasDue } from './due-jobs.ts';
 import { type BackupHistory, type BackupRun, lacksWholeLog } from './history.ts';
@@ -64,7 +64,7 @@ function wasOutsidePool(guest: Guest, lastOnNode: BackupRun, runs: readonly Back
   // The guest has started since, so HA may have moved it from any node without leaving a task. So every node's tasks must be
   // known back to that run, and each node's last run must lack the guest.
   const areAllNodesListed = [...history.listedSince.values()].every((completeSince) => completeSince <= runStart);
-  const lastRunPerNode = [...groupBy(runs, ({ task }) => task.node).values()].map(([newest]) => newest);
+  const lastRunPerNode = uniqueBy(runs, ({ task }) => task.node);
   return areAllNodesListed && lastRunPerNode.every(provesGuestWasAbsent);
 }
 
