@@ -12,7 +12,7 @@
 import { byText } from '../api/lenient.ts';
 import { nonEmpty } from '../util/collections/non-empty.ts';
 import { type ClusterData, labelRow } from './cluster-rows.ts';
-import { inOrder, pageOf } from './page.ts';
+import { inOrder, pageOf, withKeys } from './page.ts';
 import type { Row } from './sections.ts';
 import { compareFolded, compareSortKeys, foldKey } from './sort-key.ts';
 import type { Paged, SortKey } from './spec.ts';
@@ -70,13 +70,12 @@ function mergeFullyRead(perCluster: readonly ClusterData<Paged<Row>>[], { after,
  * the next page would otherwise skip that cluster's remaining rows.
  */
 function mergePartlyRead(perCluster: readonly ClusterData<Paged<Row>>[]): Paged<Row> {
-  const keyByRow = new Map<Row, SortKey>();
-  for (const { cluster, data } of perCluster) {
-    for (const row of data.rows) keyByRow.set(labelRow(cluster, row), [...data.key(row), clusterKeyPart(cluster)]);
-  }
+  const keyedRows = perCluster.flatMap(({ cluster, data }) =>
+    data.rows.map((row) => [labelRow(cluster, row), [...data.key(row), clusterKeyPart(cluster)]] as const),
+  );
   const ends = perCluster.flatMap(({ cluster, data }) => findStopPosition(cluster, data) ?? []);
   const [earliestEnd] = ends.sort((a, b) => compareSortKeys(a.after, b.after));
-  return { rows: [...keyByRow.keys()], key: (row) => keyByRow.get(row) ?? [], unfinished: earliestEnd };
+  return withKeys(keyedRows, earliestEnd);
 }
 
 /** If a cluster was only partly read, returns the position where reading stopped, as a sort key for the merged table. */

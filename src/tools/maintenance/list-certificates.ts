@@ -11,6 +11,7 @@ import { offlineGaps } from '../../pve/inventory/inventory-gaps.ts';
 import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
 import { type Certificate, readCertificates } from '../../pve/maintenance/read-certificates.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { firstLines, type Sentence } from '../common/first-lines.ts';
@@ -101,17 +102,9 @@ function daysLeft(seconds: number): number {
 
 /** Lists a certificate once with all the nodes that have it. The cluster's CA certificate is the same on every node. */
 function mergeIdentical(perNode: readonly { readonly node: string; readonly certificates: readonly Certificate[] }[]) {
-  const groups = new Map<string, { certificate: Certificate; nodes: string[] }>();
-  for (const { node: name, certificates } of perNode) {
-    for (const certificate of certificates) {
-      const key =
-        certificate.fingerprint === undefined ? `${name} ${certificate.file}` : `${certificate.file} ${certificate.fingerprint}`;
-      const group = groups.get(key) ?? { certificate, nodes: [] };
-      group.nodes.push(name);
-      groups.set(key, group);
-    }
-  }
-  return [...groups.values()];
+  const installed = perNode.flatMap(({ node, certificates }) => certificates.map((certificate) => ({ node, certificate })));
+  const groups = groupBy(installed, ({ node, certificate }) => `${certificate.file} ${certificate.fingerprint ?? node}`);
+  return [...groups.values()].map((group) => ({ certificate: group[0].certificate, nodes: group.map(({ node }) => node) }));
 }
 
 interface Row {

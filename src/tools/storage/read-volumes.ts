@@ -11,6 +11,7 @@ import type { Storage } from '../../pve/storage/read-storage.ts';
 import { readStorageContent, type Volume } from '../../pve/storage/read-storage-content.ts';
 import type { ContentQuery } from './configured-disks.ts';
 import { locateStorage, type StorageLocation } from './storage-location.ts';
+import { backupsAmong } from './volume-sizes.ts';
 import type { PlacedVolume } from './volume-table.ts';
 
 /** Maximum number of storages read in one call. A local storage counts once per node. */
@@ -115,7 +116,7 @@ export async function readVolumes(
     vmid,
     type: vmid === undefined ? undefined : guests.find((guest) => guest.vmid === vmid)?.type,
   });
-  const backups = listing.data.flatMap(({ backup }) => backup ?? []);
+  const backups = backupsAmong(listing.data);
   const markedBackups = new Map((await markUnfinishedSnapshots(call, backups)).map((backup) => [backup.volid, backup]));
   return { ...listing, data: listing.data.map((volume): Volume => ({ ...volume, backup: markedBackups.get(volume.volid) })) };
 }

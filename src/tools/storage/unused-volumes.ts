@@ -26,7 +26,7 @@ import type { ReadGuests } from './read-volume-uses.ts';
 import { readVolumesByStorage } from './read-volumes.ts';
 import { locateStorage, seesStorage } from './storage-location.ts';
 import { amountsText, kindRows } from './volume-kinds.ts';
-import { isDisk, sharedDataNotes } from './volume-sizes.ts';
+import { backupsAmong, isDisk, sharedDataNotes } from './volume-sizes.ts';
 import { toRow, type volumeColumns } from './volume-table.ts';
 
 /** No guest names a container template or a file to import, so nothing shows whether one is still wanted. */
@@ -103,14 +103,7 @@ export async function listUnusedVolumes(
       ),
     },
     gapsToHighlight: gaps,
-    gaps: mergeGaps(
-      gaps,
-      unexplained,
-      await hiddenDetails(
-        call,
-        found.flatMap(({ backup }) => backup ?? []),
-      ),
-    ),
+    gaps: mergeGaps(gaps, unexplained, await hiddenDetails(call, backupsAmong(found))),
     notes: [
       ...(found.length === 0
         ? []

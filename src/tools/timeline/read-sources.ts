@@ -19,7 +19,7 @@ import { isoTime } from '../../answer/units.ts';
 import { attempt, attemptReading } from '../../api/attempt.ts';
 import { eachOnItsNode, readByNode } from '../../api/fan-out.ts';
 import { capGaps, deniedAsHidden, hiddenAs } from '../../api/make-gaps.ts';
-import { type Gaps, gather, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { gather, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { startsByItself } from '../../health/guests/guest-intent.ts';
 import { type BackupEvents, NO_BACKUP_EVENTS, readBackupEvents } from '../../models/backups/history/read-guest-events.ts';
 import { isGap, observe } from '../../models/metrics/observe.ts';
@@ -179,17 +179,13 @@ async function readSecondStage(call: Call, inventory: Inventory, query: Timeline
   return { details, config };
 }
 
-interface ThirdStage extends Pick<TimelineSources, 'digests' | 'deaths'> {
-  readonly gaps: readonly Gaps[];
-}
-
 async function readThirdStage(
   call: Call,
   inventory: Inventory,
   query: TimelineQuery,
   tasks: readonly Task[],
   { details, config }: SecondStage,
-): Promise<ThirdStage> {
+) {
   const { guest } = query;
   const { digests, hosts, wasOn } = details.data.whereabouts;
   const guests = guestsInScope(inventory, query);
