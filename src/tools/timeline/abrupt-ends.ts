@@ -1,9 +1,9 @@
 /**
- * Describes what came just before a node went down without a shutdown (an "abrupt end"), and what several such ends have in
- * common. Each end is represented by the boot event that followed it. A coincidence needn't be the cause.
+ * Describes what the ends of nodes that went down without a shutdown ("abrupt ends") have in common. Each end is represented by
+ * the boot event that followed it. A coincidence needn't be the cause.
  */
 
-import { formatDuration, inSentence, shortList } from '../../answer/units.ts';
+import { inSentence } from '../../answer/units.ts';
 import {
   type BootEvent,
   findFencing,
@@ -11,25 +11,11 @@ import {
   type JournalEvent,
   type TimelineEvent,
 } from '../../models/incidents/timeline.ts';
-import type { Task } from '../../pve/tasks/read-tasks.ts';
-import { isTaskType } from '../../pve/tasks/task-types.ts';
-import { groupBy } from '../../util/collections/group-by.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 
-const TASK_LOOKBACK_S = 15 * MINUTE;
 /** Nodes that go down together log their last lines, or boot, within this time. */
 const SAME_OUTAGE_S = 3 * MINUTE;
 const MAX_NAMED = 3;
-
-/** If a boot followed an abrupt end, appends the tasks of the node's last minutes to the event's text. */
-export function withTasksBefore(boot: BootEvent, tasks: readonly Task[]): BootEvent {
-  const lastTasks = isAbruptBoot(boot) ? tasksBefore(boot, tasks) : [];
-  if (lastTasks.length === 0) return boot;
-  const descriptions = lastTasks.map(
-    (task) => `${describeTask(task)} (${formatDuration(Math.max(0, wentDownAt(boot) - (task.start ?? 0)))} earlier)`,
-  );
-  return { ...boot, what: `${boot.what}; before it went down: ${shortList(descriptions, MAX_NAMED)}` };
-}
 
 /** Returns sentences about what the abrupt ends share: their time, or an expired watchdog. */
 export function describeAbruptEndPatterns(events: readonly TimelineEvent[]): readonly string[] {
@@ -40,20 +26,6 @@ export function describeAbruptEndPatterns(events: readonly TimelineEvent[]): rea
 /** Returns the time of the node's last journal line before the boot or, failing that, of the boot. */
 function wentDownAt({ lastSeen, time }: BootEvent): number {
   return lastSeen ?? time;
-}
-
-/** Returns the tasks that ran on the node just before it went down. Of a repeated task, only the newest run is kept. */
-function tasksBefore(boot: BootEvent, tasks: readonly Task[]): readonly Task[] {
-  const recent = tasks.filter((task) => {
-    const { node, start = 0, end = start } = task;
-    return node === boot.node && !isTaskType(task, 'console') && start < boot.time && end >= wentDownAt(boot) - TASK_LOOKBACK_S;
-  });
-  return [...groupBy(recent, describeTask).values()].map(([newest]) => newest);
-}
-
-function describeTask(task: Task): string {
-  if (isTaskType(task, 'start')) return `the start of ${task.type === 'qmstart' ? 'VM' : 'CT'} ${task.id}`;
-  return [task.type, task.id].filter(Boolean).join(' ');
 }
 
 function nodesOf(boots: readonly BootEvent[]): readonly string[] {
