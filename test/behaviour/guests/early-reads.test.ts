@@ -1,11 +1,11 @@
 /** What get_guest asks for before it is needed. */
 import { expect, test } from 'vitest';
-import { stubCall } from '../../../test/support/stub-call.ts';
-import { toolNamed } from '../../../test/support/tool-named.ts';
-import { ApiError } from '../../api/errors.ts';
-import { parseInventory } from '../../pve/inventory/parse-inventory.ts';
-import { runTool } from '../../toolkit/run-tool.ts';
-import { startDefaultReads } from './read-guest-review.ts';
+import { ApiError } from '../../../src/api/errors.ts';
+import { parseInventory } from '../../../src/pve/inventory/parse-inventory.ts';
+import { runTool } from '../../../src/toolkit/run-tool.ts';
+import { startDefaultReads } from '../../../src/tools/guests/read-guest-review.ts';
+import { stubCall } from '../../support/stub-call.ts';
+import { toolNamed } from '../../support/tool-named.ts';
 
 test('several guests end in an error if the inventory times out, although other requests would be answered', async () => {
   const { session } = stubCall((path) => (path === '/cluster/resources' ? new ApiError('timeout', 'No response.') : {}));
