@@ -37,7 +37,7 @@ test.each([
 });
 
 test("a bulk action that ignores its guests' results hasn't succeeded", () => {
-  const task = { id: '', node: 'n1', status: { state: 'ok', exitStatus: 'OK' }, errors: [], guests: [] };
+  const task = { id: '', node: 'n1', state: 'ok', status: 'OK', errors: [], guests: [] };
   const succeeded = (type: string) => taskHeadline({ ...task, type }, NO_GAPS).headline.includes('succeeded');
   expect(['startall', 'migrateall'].map(succeeded)).toEqual([true, false]);
 });

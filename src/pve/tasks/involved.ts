@@ -20,12 +20,11 @@ export function vmidsOfTask(
   return [taskVmid(task), ...missed].filter((vmid) => vmid !== undefined);
 }
 
-/** Looks up the task's node, guests and storages in the inventory. */
+/** Looks up the task's guests, storages and target node in the inventory. */
 export function findInvolved(node: string, vmids: readonly number[], log: string, inventory: Inventory) {
   const candidates = inventory.storages.filter((storage) => storage.node === node);
   const relevantLog = withoutDisksOfSavedGuests(log);
   return {
-    node: inventory.nodes.find((each) => each.node === node),
     guests: inventory.guests.filter(({ vmid }) => vmids.includes(vmid)),
     /** The node's storages that the log names. */
     storages: candidates.filter(({ storage }) => mentionsStorage(relevantLog, storage)),
