@@ -4,9 +4,8 @@ import type { HealthFacts } from '../../health/all-facts.ts';
 import type { Fact } from '../../health/engine/define-fact.ts';
 import { NOT_READ } from '../../health/subject/preset-facts.ts';
 import type { StartFacts } from '../../models/placement/start-obstacles.ts';
-import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { hasLeftOverLock } from '../../pve/tasks/left-over-lock.ts';
-import type { GuestDetails } from './read-guest-details.ts';
+import type { GuestQuestion } from './read-guest-details.ts';
 
 /** Maps get_guest's agent states to those of the checks. Undefined means that the agent wasn't queried. */
 const AGENT_STATES = { responding: 'answers', 'not responding': 'silent', enabled: undefined, disabled: undefined } as const;
@@ -16,12 +15,8 @@ const AGENT_STATES = { responding: 'answers', 'not responding': 'silent', enable
  *
  * @param start what the next start depends on; only for a stopped guest
  */
-export function factsOfGuest(
-  guest: Guest,
-  inventory: Inventory,
-  { config, agent, replication, offlineJobs, tasks }: GuestDetails,
-  start: StartFacts | undefined,
-): Partial<HealthFacts> {
+export function factsOfGuest({ guest, inventory, details }: GuestQuestion, start: StartFacts | undefined): Partial<HealthFacts> {
+  const { config, agent, replication, offlineJobs, tasks } = details;
   const agentDetails = { guest, config, agent: agent && AGENT_STATES[agent.state], fileSystems: agent?.fileSystems };
   const agentFact = toFact(config && new Map([[guest.vmid, agentDetails]]));
   const runningTasks = tasks?.filter(({ state }) => state === 'running');

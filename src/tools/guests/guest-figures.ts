@@ -29,11 +29,7 @@ export function memorySeen(live: GuestStatus | undefined): number | undefined {
 }
 
 /** What a VM has read and written since its start or its last migration, if that is less than a boot takes. */
-export function littleDiskTraffic({
-  live,
-  agent,
-  config,
-}: Pick<GuestDetails, 'live' | 'agent'> & Partial<GuestDetails>): number | undefined {
+export function littleDiskTraffic({ live, agent, config }: GuestDetails): number | undefined {
   if (config !== undefined && mayRunWithoutDisks(config)) return undefined;
   const { diskRead, diskWrite, uptime = 0 } = live ?? {};
   // An agent that responds proves that the system has booted.

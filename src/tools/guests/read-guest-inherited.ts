@@ -14,7 +14,7 @@ import { type Dns, readDns } from '../../pve/nodes/read-node-status.ts';
 import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { recentTasks } from '../../pve/tasks/read-guest-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
-import type { GuestDetails, GuestSection } from './read-guest-details.ts';
+import { type GuestDetails, type GuestQuestion, type GuestSection, wantsGuestSection } from './read-guest-details.ts';
 
 /** A field is undefined if it doesn't apply to the guest, or couldn't be read. */
 export interface Inherited {
@@ -27,12 +27,9 @@ export interface Inherited {
 }
 
 /** Source: GET /nodes/{node}/dns, /nodes/{node}/network, /storage, /cluster/firewall/options, /cluster/options. */
-export async function readInherited(
-  call: Call,
-  guest: Guest,
-  details: GuestDetails,
-  wants: (section: GuestSection) => boolean,
-): Promise<Reading<Inherited>> {
+export async function readInherited(call: Call, question: GuestQuestion): Promise<Reading<Inherited>> {
+  const { guest, details, isBrief } = question;
+  const wants = (section: GuestSection): boolean => wantsGuestSection(question, section) && !isBrief;
   const { node } = guest;
   const { config } = details;
   // DNS and the datacenter's options appear in the guest's main record, which comes with the section `agent`.

@@ -68,7 +68,7 @@ export async function readTaskProblems(call: Call, question: GuestQuestion): Pro
       max: MAX_LOGS,
       quote: quotedTask,
     }),
-    logged: searchesLogs ? readLoggedProblems(call, guest, inventory, details) : withGaps(NOTHING_LOGGED),
+    logged: searchesLogs ? readLoggedProblems(call, question) : withGaps(NOTHING_LOGGED),
     events: sections?.includes('tasks')
       ? readBackupEvents(call, inventory, { vmid: guest.vmid, from: now - RECENT_TASK_S })
       : NOT_ASKED,

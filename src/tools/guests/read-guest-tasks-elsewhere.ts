@@ -9,7 +9,7 @@ import { capGaps } from '../../api/make-gaps.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
-import { RECENT_TASK_S, readTasksOn } from '../../pve/tasks/read-guest-tasks.ts';
+import { RECENT_TASK_S, readGuestTasks, readTasksOn } from '../../pve/tasks/read-guest-tasks.ts';
 import {
   hasSucceeded,
   newestTaskFirst,
@@ -24,23 +24,27 @@ import { isTaskType } from '../../pve/tasks/task-types.ts';
 const MAX_NODES = 7;
 
 /**
- * Adds a guest's recent tasks on other nodes to those on its own, newest first.
+ * Reads a guest's tasks on its own node, and its recent ones on other nodes, newest first.
  *
  * Source: GET /cluster/tasks, which has the last few of each node; GET /nodes/{node}/tasks?vmid= if it can have moved lately.
  *
  * @param isBrief true to make do with the cluster's list, which all guests share
  */
-export async function withTasksElsewhere(
+export async function readAllTasks(
   call: Call,
-  { guest, inventory, own: localTasks }: { readonly guest: Guest; readonly inventory: Inventory; readonly own: readonly Task[] },
+  guest: Guest,
+  inventory: Inventory,
   isBrief: boolean,
-): Promise<Reading<readonly Task[]>> {
+): Promise<Reading<readonly Task[] | undefined>> {
+  const { data: localTasks, ...localGaps } = await readGuestTasks(call, guest, inventory);
+  if (localTasks === undefined) return withGaps(undefined, localGaps);
   const since = inventory.readAt - RECENT_TASK_S;
   const hasStayedPut = hasStayedOnNode(guest, localTasks, since);
   // A request to HA is listed on any node, and a migration that failed leaves tasks on its target.
   const mayHaveRemoteTasks =
     guest.haState !== undefined || localTasks.some((task) => isTaskType(task, 'migrate') && wasActiveAfter(task, since));
-  if (inventory.nodes.length === 1 || (hasStayedPut && !mayHaveRemoteTasks)) return withGaps(sinceCreation(localTasks));
+  if (inventory.nodes.length === 1 || (hasStayedPut && !mayHaveRemoteTasks))
+    return withGaps(sinceCreation(localTasks), localGaps);
 
   const asksEachNode = !isBrief && !hasStayedPut;
   const nodesToAsk = asksEachNode ? onlineNodes(inventory).filter((node) => node !== guest.node) : [];
@@ -48,7 +52,7 @@ export async function withTasksElsewhere(
   const cutOff = findCutOff(guest, [...remoteTasks.data, ...localTasks], since);
   const recentRemoteTasks = remoteTasks.data.filter((task) => wasActiveAfter(task, cutOff));
   const byUpid = new Map([...recentRemoteTasks, ...localTasks].map((task) => [task.upid, task]));
-  return withGaps(sinceCreation([...byUpid.values()].sort(newestTaskFirst)), remoteTasks);
+  return withGaps(sinceCreation([...byUpid.values()].sort(newestTaskFirst)), localGaps, remoteTasks);
 }
 
 /** Reads the guest's tasks on other nodes, from the cluster's list and from the first few of `nodes`. A task can occur twice. */

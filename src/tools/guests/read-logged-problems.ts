@@ -11,14 +11,14 @@ import type { GuestRun } from '../../models/backups/history/history.ts';
 import { errorsStillRelevant, recentRunsOf } from '../../models/backups/history/history.ts';
 import { readBackupHistory } from '../../models/backups/history/read-history.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type Guest, type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
+import { isOnline } from '../../pve/inventory/inventory.ts';
 import { readTaskLogForSearch } from '../../pve/tasks/read-task-log.ts';
 import { hasSucceeded, type Task, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 import { describeError, isHarmful, type SurvivedError, survivedErrors } from '../../pve/tasks/survived-errors.ts';
 import type { GuestOutcome } from '../../pve/tasks/task-failure.ts';
 import { actionName, isTaskType, movesData } from '../../pve/tasks/task-types.ts';
 import { DEFAULT_ALLOWED_AGE_S } from '../../util/time/schedule.ts';
-import type { GuestDetails } from './read-guest-details.ts';
+import type { GuestQuestion } from './read-guest-details.ts';
 
 const QUOTED_CHARS = 140;
 /** A task that copied data counts for as long as the run of a job without a known schedule. */
@@ -40,19 +40,14 @@ export interface Logged {
 export const NOTHING_LOGGED: Logged = { loggedProblems: [], backupInterruption: undefined };
 
 /** Reads the logs of the guest's last backup on its node, and of its last other task that copied data, if they are recent. */
-export async function readLoggedProblems(
-  call: Call,
-  guest: Guest,
-  inventory: Inventory,
-  { tasks = [] }: Pick<GuestDetails, 'tasks'>,
-): Promise<Reading<Logged>> {
+export async function readLoggedProblems(call: Call, { guest, inventory, details }: GuestQuestion): Promise<Reading<Logged>> {
   if (guest.template || !isOnline(inventory.nodes, guest.node)) return withGaps(NOTHING_LOGGED);
   const now = call.now() / 1000;
   const worstSurvivedError = (task: Task, errors: readonly SurvivedError[] | undefined): readonly LoggedProblem[] =>
     errorsStillRelevant({ task, errors }, guest, now)
       .slice(0, 1)
       .map((error) => ({ task, error, why: describeError(error, QUOTED_CHARS) }));
-  const copyTask = tasks.find(
+  const copyTask = details.tasks?.find(
     (task) => movesData(task) && !isTaskType(task, 'backup') && hasSucceeded(task) && wasActiveAfter(task, now - MAX_COPY_AGE_S),
   );
   const [backupHistory, log] = await Promise.all([
