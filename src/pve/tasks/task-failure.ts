@@ -249,11 +249,6 @@ function reasonForAnyGuest({ vmid, why = 'not finished' }: GuestOutcome): string
   return why.replace(new RegExp(`(?<=[-/])${vmid}\\b`, 'g'), '<vmid>');
 }
 
-/** Whether a failed task's status is too generic to explain the failure without the log. */
-export function hasVagueStatus({ status }: { readonly status: string | undefined }): boolean {
-  return needsLog(status);
-}
-
 /** Says in one table cell what a task's log adds to its status. Returns undefined if it adds nothing. */
 export function describeTaskCause(log: TaskLog, task: Ending, guests: readonly Guest[]): string | undefined {
   if (task.state === 'warning') {
@@ -278,7 +273,7 @@ function listFailureDetails({ lines, total }: TaskLog, task: Ending, guests: rea
   const reasonAddsToStatus = reason !== undefined && shortenError(reason, MAX_STATUS_CHARS) !== task.status;
   if (reasonAddsToStatus) return [failedGuests, reason, remedy];
 
-  const isExplained = failedGuests !== undefined || !hasVagueStatus(task);
+  const isExplained = failedGuests !== undefined || !needsLog(task.status);
   if (isExplained) return [failedGuests, remedy];
 
   // Fall back to the last output, as a hook script can give its reason in any words. It may be irrelevant, so keep the status too.

@@ -3,14 +3,11 @@
 import { agentEnabled, type GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 
-/** Returns the newest shutdown or reboot that the VM didn't obey. A task that failed on a lock never reached the VM. */
-function findIgnoredShutdown(unresolvedTasks: readonly Task[]): Task | undefined {
-  return unresolvedTasks.find(({ state, status = '' }) => state === 'failed' && status.includes('powerdown failed'));
-}
-
 /** After an ignored shutdown, says whether the request went to the agent or by ACPI. The task's log doesn't show that. */
 export function shutdownNotes(unresolvedTasks: readonly Task[], config: GuestConfig | undefined): readonly string[] {
-  if (config === undefined || findIgnoredShutdown(unresolvedTasks) === undefined) return [];
+  // A task that failed on a lock never reached the VM.
+  const wasIgnored = unresolvedTasks.some(({ state, status = '' }) => state === 'failed' && status.includes('powerdown failed'));
+  if (config === undefined || !wasIgnored) return [];
   return [
     agentEnabled(config.values.get('agent'))
       ? 'With the agent option on, a shutdown goes to the guest agent instead of by ACPI, so the agent must power the system off. Newer releases use ACPI if the agent is silent.'

@@ -2,10 +2,10 @@
 
 import { formatDuration } from '../../answer/units.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
+import { needsLog } from '../../pve/tasks/failure-reason.ts';
 import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
 import { MAX_GUEST_TASKS } from '../../pve/tasks/read-guest-tasks.ts';
 import { hasSucceeded, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
-import { hasVagueStatus } from '../../pve/tasks/task-failure.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
@@ -29,7 +29,7 @@ export type Repeats = readonly [Task, ...Task[]];
  */
 export function findRepeatedTasks(tasks: readonly Task[]): readonly Repeats[] {
   const comparable = tasks.filter(
-    (task) => task.state === 'ok' || task.state === 'closed' || (task.state === 'failed' && !hasVagueStatus(task)),
+    (task) => task.state === 'ok' || task.state === 'closed' || (task.state === 'failed' && !needsLog(task.status)),
   );
   const groups = groupBy(comparable, ({ node, type, id, user, status }) => [node, type, id, user, status].join(' '));
   return [...groups.values()].filter((runs) => runs.length >= MIN_REPEATS);
