@@ -19,23 +19,19 @@ import { formatTime } from '../../answer/units.ts';
 import { NO_GAPS } from '../../api/reading.ts';
 import { BY_LOGS_NOTE } from '../../models/backups/history/log-evidence.ts';
 import type { Call } from '../../pve/api/call.ts';
-import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import type { PageRequest } from '../../toolkit/define-tool.ts';
 import type { Fields } from '../common/fields.ts';
 import { withheldNotice } from '../common/withheld-notes.ts';
+import type { Examined } from './apply-conditions.ts';
 import { type InventoryRow, isInInventory, namingFields, TIME_COLUMNS } from './guest-table.ts';
 import { NO_VALUES, type Values } from './guest-value.ts';
-import { type ColumnsPage, readColumnsPage, toCells } from './read-columns.ts';
+import { type ColumnsPage, readColumnsPage, resumeAfter, toCells } from './read-columns.ts';
 
 const MONTHLY_NOTE =
   "Averages are over the whole last 30 days, so rows add up: time that a guest was off or didn't exist counts as no use.";
 const COARSE_HISTORY_NOTE =
   "Before Proxmox VE 9, the history has 12-hour points, so guests that are off for part of the day are counted wrongly: too high, too low or not at all. A blank doesn't show that a guest is unused.";
-
-interface TableEntry {
-  readonly guest: Guest;
-  readonly row: InventoryRow;
-}
 
 /** What the search for the guests that match `where=` leaves to the table. */
 interface WhereSearch {
@@ -45,12 +41,12 @@ interface WhereSearch {
   readonly unfinished: Paged<Row>['unfinished'];
 }
 
-interface TablePlan<E> {
+interface TablePlan {
   /** Returns a row's sort key. */
   readonly key: (row: InventoryRow) => SortKey;
   readonly fields: Fields;
   /** Set for JSON from the shell, whose rows also have `values`: the cells without their words for people. */
-  readonly bareValuesOf?: (entry: E, readValues: Values) => BareValues;
+  readonly bareValuesOf?: (entry: Examined, readValues: Values) => BareValues;
   /** Set if the call has `where=`. */
   readonly whereSearch?: WhereSearch;
 }
@@ -58,11 +54,11 @@ interface TablePlan<E> {
 /** The table with its gaps and notes. The caller adds the headline. */
 export type TableAnswer = Omit<Answer, 'headline'>;
 
-export async function fillTable<E extends TableEntry>(
+export async function fillTable(
   call: Call,
   inventory: Inventory,
-  entries: readonly E[],
-  plan: TablePlan<E>,
+  entries: readonly Examined[],
+  plan: TablePlan,
   page: PageRequest,
 ): Promise<TableAnswer> {
   const { key, fields, whereSearch } = plan;
@@ -83,7 +79,7 @@ export async function fillTable<E extends TableEntry>(
     key,
     rowsBefore: entries.length - entriesAfterCursor.length,
     rowsAfter: entriesAfterCursor.length - rows.length,
-    unfinished: findNextPage(rows.at(-1), read.stopReason, plan),
+    unfinished: resumeAfter(rows, key, read.stopReason) ?? whereSearch?.unfinished,
   };
 
   const timeColumns = [...TIME_COLUMNS].filter((name) => fields.names.includes(name) || comparedColumns.includes(name));
@@ -109,27 +105,17 @@ function listColumnsToRead({ names }: Fields, comparedColumns: readonly string[]
  * Returns all rows, and leaves the paging to the renderer. This table has no `leadingFields`, so the CSV of `fields=cpus` has
  * that column alone: scripts rely on the columns' places.
  */
-function tableFromInventory<E extends TableEntry>(entries: readonly E[], plan: TablePlan<E>): TableAnswer {
+function tableFromInventory(entries: readonly Examined[], plan: TablePlan): TableAnswer {
   const rows = entries.map((entry) => withBareValues(entry, NO_VALUES, plan));
   return { output: { guests: plan.fields.table }, sections: { guests: { rows, key: plan.key, ordered: true } }, gaps: NO_GAPS };
 }
 
-function buildRow<E extends TableEntry>(entry: E, readValues: Values | undefined, plan: TablePlan<E>): InventoryRow & Row {
+function buildRow(entry: Examined, readValues: Values | undefined, plan: TablePlan): InventoryRow & Row {
   return { ...withBareValues(entry, readValues ?? NO_VALUES, plan), ...toCells(readValues) };
 }
 
-function withBareValues<E extends TableEntry>(entry: E, readValues: Values, { bareValuesOf }: TablePlan<E>): InventoryRow {
+function withBareValues(entry: Examined, readValues: Values, { bareValuesOf }: TablePlan): InventoryRow {
   return bareValuesOf === undefined ? entry.row : Object.assign({ values: bareValuesOf(entry, readValues) }, entry.row);
-}
-
-/** Says where the next page continues, and why, if reading the columns or the search for matches stopped early. */
-function findNextPage<E>(
-  lastRow: InventoryRow | undefined,
-  stopReason: string | undefined,
-  { key, whereSearch }: TablePlan<E>,
-): Paged<Row>['unfinished'] {
-  const hasReadStopped = stopReason !== undefined && lastRow !== undefined;
-  return hasReadStopped ? { after: key(lastRow), why: stopReason } : whereSearch?.unfinished;
 }
 
 /** Words each time for the text, as in `2025-05-31T14:00Z, 584 d ago`. A cell such as `unknown` stays as it is. */

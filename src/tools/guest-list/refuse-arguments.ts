@@ -40,15 +40,8 @@ export function refuseOtherTable(
   return new ApiError('bad-argument', `${argument} has no rows of guests, so it can't be combined with where= or by=.`, { hint });
 }
 
-interface TableChoice {
-  readonly passthrough: boolean | undefined;
-  readonly rowKind: RowKind;
-  readonly storage: string | undefined;
-  readonly sort: string;
-}
-
 /** Refuses arguments that the chosen table would ignore, as in `list=nics sort=mem`. */
-export function requireOneTable({ passthrough, rowKind, storage, sort }: TableChoice): void {
+export function requireOneTable({ passthrough, storage }: TableArgs, rowKind: RowKind, sort: string): void {
   const refusal = (why: string, hint: string): ApiError => new ApiError('bad-argument', why, { hint });
   if (storage !== undefined && rowKind !== 'disks')
     throw refusal('storage= selects disks, not network cards.', 'Omit list= or storage=.');

@@ -3,15 +3,15 @@
 import { int, list, namedBy, type RowOf, type SortKey, table, text } from '../../answer/spec.ts';
 import { counted, inSentence } from '../../answer/units.ts';
 import { visiblePrefix } from '../../api/gap-words.ts';
-import { type Gaps, mergeGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type ClaimedDevice, claimedDevices, hostPaths, withoutOptions } from '../../pve/guests/claimed-devices.ts';
 import { scanGuestConfigs } from '../../pve/guests/config-scan.ts';
 import { remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
-import { type Guest, type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
-import { offlineGaps } from '../../pve/inventory/inventory-gaps.ts';
+import { isOnline } from '../../pve/inventory/inventory.ts';
+import type { PageRequest } from '../common/define-tool.ts';
 import { firstLines } from '../common/first-lines.ts';
+import { collectGaps, type Selection } from './device-lists.ts';
 
 export const passthroughTable = namedBy(
   [['vmid', 'name']],
@@ -28,11 +28,8 @@ export const passthroughTable = namedBy(
 const STAGE = 0;
 
 /** Reads one configuration per guest, and continues behind a cursor if time runs out. */
-export async function passthroughAnswer(
-  call: Call,
-  guests: readonly Guest[],
-  { inventory, coverage, after }: { readonly inventory: Inventory; readonly coverage: Gaps; readonly after: SortKey | undefined },
-) {
+export async function passthroughAnswer(call: Call, selection: Selection, { after }: PageRequest) {
+  const { guests, inventory, coverage } = selection;
   const readable = guests.filter(({ node }) => isOnline(inventory.nodes, node));
   const scan = await scanGuestConfigs(call, remainingGuests(readable, after, STAGE) ?? []);
   const rows = scan.configs.flatMap(({ guest: { vmid, name, node }, config }) => {
@@ -52,7 +49,7 @@ export async function passthroughAnswer(
         unfinished: resumePoint(STAGE, scan.stoppedAfter, 'time ran out'),
       },
     },
-    gaps: mergeGaps(coverage, scan.gaps, offlineGaps(inventory, new Set(guests.map(({ node }) => node)))),
+    gaps: collectGaps(scan, selection),
   };
 }
 
