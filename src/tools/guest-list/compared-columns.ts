@@ -3,7 +3,7 @@
 import { ApiError } from '../../api/errors.ts';
 import { isInsidePart } from '../../pve/guests/read-inside.ts';
 import type { Family } from '../../pve/inventory/ip-ranges.ts';
-import { suggestCall } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { findField, resolveFields } from '../common/fields.ts';
 import { isRawSetting, type Need, readColumnOf } from './guest-cells.ts';
 import { GUEST_FIELDS, isInInventory, TIME_COLUMNS } from './guest-table.ts';
@@ -66,22 +66,14 @@ export function compareColumn(field: string, argument: 'where' | 'by'): Compared
     });
   const [name = field] = resolveFields(GUEST_FIELDS, [field], argument).names;
   const needs = isInInventory(name) ? [] : readColumnOf(name).needs;
+  const refuseCostly = (data: string, hint: Words): ApiError => {
+    const why = `one call reads the ${data} of only some guests`;
+    return new ApiError('bad-argument', `${argument}: can't use ${name}, because ${why}.`, { hint });
+  };
   if (needs.includes('backups'))
-    throw new ApiError(
-      'bad-argument',
-      `${argument}: can't use ${name}, because one call reads the backups of only some guests.`,
-      {
-        hint: suggestCall('check_backup_coverage', 'lists the guests without a recent backup.'),
-      },
-    );
+    throw refuseCostly('backups', suggestCall('check_backup_coverage', 'lists the guests without a recent backup.'));
   if (needs.includes('monthlyUse'))
-    throw new ApiError(
-      'bad-argument',
-      `${argument}: can't use ${name}, because one call reads the histories of only some guests.`,
-      {
-        hint: `fields=${name} shows it, and mem_used and cpus_used are the figures of now.`,
-      },
-    );
+    throw refuseCostly('histories', `fields=${name} shows it, and mem_used and cpus_used are the figures of now.`);
   return { name, scale: scaleOf(name), needs, family: FAMILIES.get(field.toLowerCase().replace(/s$/, '')) };
 }
 
