@@ -51,13 +51,8 @@ export function isIsoImage({ volume }: GuestDisk): boolean {
 
 /** Parses all volumes in a configuration. The root file system and disks come first, unused volumes last. */
 export function parseDisks(config: ReadonlyMap<string, string>, type: GuestType): readonly GuestDisk[] {
-  const disks: GuestDisk[] = [];
-  for (const [key, value] of config) {
-    if (!isDiskKey(key, type)) continue;
-    const disk = parseDisk(key, value, type);
-    if (disk !== undefined) disks.push(disk);
-  }
-  return disks.sort((a, b) => rank(a) - rank(b) || compareKeys(a.key, b.key));
+  const disks = [...config].filter(([key]) => isDiskKey(key, type)).flatMap(([key, value]) => parseDisk(key, value, type) ?? []);
+  return disks.sort((a, b) => RANKS[a.kind] - RANKS[b.kind] || compareKeys(a.key, b.key));
 }
 
 function parseDisk(key: string, value: string, type: GuestType): GuestDisk | undefined {
@@ -117,10 +112,6 @@ const RANKS: Readonly<Record<DiskKind, number>> = {
   state: 5,
   unused: 6,
 };
-
-function rank(disk: GuestDisk): number {
-  return RANKS[disk.kind];
-}
 
 /** Compares keys in natural order, so `scsi2` comes before `scsi10`. */
 export function compareKeys(a: string, b: string): number {

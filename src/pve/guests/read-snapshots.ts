@@ -87,24 +87,19 @@ export async function readGuestFeatures(call: Call, guest: Guest): Promise<Readi
 }
 
 function inTreeOrder(byName: ReadonlyMap<string, Omit<Snapshot, 'depth'>>): readonly Snapshot[] {
+  const oldestFirst = [...byName.values()].sort((a, b) => (a.time ?? 0) - (b.time ?? 0) || byText(a.name, b.name));
   // A snapshot whose parent was deleted becomes a root.
-  const children = groupBy(byName.values(), ({ parent }) => (parent !== undefined && byName.has(parent) ? parent : undefined));
+  const children = groupBy(oldestFirst, ({ parent }) => (parent !== undefined && byName.has(parent) ? parent : undefined));
   const ordered: Snapshot[] = [];
   const placed = new Set<string>();
   const place = (snapshot: Omit<Snapshot, 'depth'>, depth: number): void => {
     if (placed.has(snapshot.name)) return;
     placed.add(snapshot.name);
     ordered.push({ ...snapshot, depth });
-    for (const child of sortedByTime(children.get(snapshot.name) ?? [])) place(child, depth + 1);
+    for (const child of children.get(snapshot.name) ?? []) place(child, depth + 1);
   };
-  for (const root of sortedByTime(children.get(undefined) ?? [])) place(root, 0);
+  for (const root of children.get(undefined) ?? []) place(root, 0);
   // In a broken configuration, parent links can form a cycle. Add any snapshots that weren't reached from a root.
-  for (const snapshot of sortedByTime([...byName.values()])) place(snapshot, 0);
+  for (const snapshot of oldestFirst) place(snapshot, 0);
   return ordered;
-}
-
-function sortedByTime<T extends { readonly name: string; readonly time: number | undefined }>(
-  snapshots: readonly T[],
-): readonly T[] {
-  return [...snapshots].sort((a, b) => (a.time ?? 0) - (b.time ?? 0) || byText(a.name, b.name));
 }
