@@ -42,10 +42,7 @@ export async function readGuestTasks(
     guestNode?.reports === false ? await call.rights.has('Sys.Audit', `/nodes/${node}`) : guestNode?.hasMetrics === true;
   const hidden: Hidden[] = seesAllUsers ? [] : [{ what: "other users' tasks", privilege: 'Sys.Audit', path: `/nodes/${node}` }];
   const droppedGaps = taskList.data === undefined ? NO_GAPS : await readDroppedGaps(call, guest, taskList.data);
-  return {
-    ...taskList,
-    ...mergeGaps(taskList, droppedGaps, hiddenGaps(hidden)),
-  };
+  return withGaps(taskList.data, taskList, droppedGaps, hiddenGaps(hidden));
 }
 
 /**

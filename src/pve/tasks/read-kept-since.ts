@@ -4,7 +4,7 @@ import { formatTime, sum } from '../../answer/units.ts';
 import { attempt } from '../../api/attempt.ts';
 import { listOf, textOf, timeOf } from '../../api/lenient.ts';
 import { truncationGaps } from '../../api/make-gaps.ts';
-import { type Gaps, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, type Reading } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 
 /** A node keeps two files of tasks, and drops the older one when the newer has grown to this size. */
@@ -58,14 +58,13 @@ async function isQuietSince(call: Call, node: string, time: number): Promise<boo
  * Source: GET /cluster/tasks, once for all nodes. For a busy node, GET /nodes/{node}/tasks: one small request, and the whole
  * list if that finds nothing.
  */
-export async function readKeptSince(call: Call, node: string, time: number): Promise<Reading<number | undefined>> {
-  const { data, ...gaps } = await attempt({ node }, async () => {
+export function readKeptSince(call: Call, node: string, time: number): Promise<Reading<number | undefined>> {
+  return attempt({ node }, async () => {
     // Without this privilege, the token sees only its own tasks, which the answer says already.
     if (!(await call.rights.has('Sys.Audit', `/nodes/${node}`))) return undefined;
     if ((await isQuietSince(call, node, time)) || (await listsTaskEndedBy(call, node, time))) return undefined;
     return keptSinceOf((await call.get('/nodes/{node}/tasks', { node }, { source: 'all', limit: ALL_TASKS_LIMIT })).data);
   });
-  return withGaps(data, gaps);
 }
 
 /** Returns a gap for each node whose task list doesn't reach back to `time`. */

@@ -2,6 +2,7 @@ import { compareNatural } from '../../answer/sort-key.ts';
 import { attempt } from '../../api/attempt.ts';
 import { capGaps, hiddenGaps } from '../../api/make-gaps.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, isOnline } from '../inventory/inventory.ts';
@@ -101,11 +102,8 @@ async function readProblemTasks(
  * `since`, because a long task can have started days before it failed.
  */
 function findBusyNodes(tasks: readonly Task[], since: number): readonly string[] {
-  return [...new Set(tasks.map((task) => task.node))].sort(compareNatural).filter((node) => {
-    const nodeTasks = tasks.filter((task) => task.node === node);
-    return (
-      nodeTasks.length >= CLUSTER_LIST_TASKS_PER_NODE &&
-      nodeTasks.every(({ state, start = 0 }) => state === 'running' || start > since - LONG_TASK_S)
-    );
-  });
+  const isRecent = ({ state, start = 0 }: Task): boolean => state === 'running' || start > since - LONG_TASK_S;
+  const lists = [...groupBy(tasks, ({ node }) => node).values()];
+  const busyLists = lists.filter((list) => list.length >= CLUSTER_LIST_TASKS_PER_NODE && list.every(isRecent));
+  return busyLists.map(([{ node }]) => node).sort(compareNatural);
 }

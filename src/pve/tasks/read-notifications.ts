@@ -2,7 +2,7 @@ import { cleaned, cleanedList, commentOf, namedRows } from '../../answer/shown-t
 import { attempt } from '../../api/attempt.ts';
 import { toApiError } from '../../api/errors.ts';
 import { boolOf, listOf } from '../../api/lenient.ts';
-import { complete, gather, mergeGaps, type Reading } from '../../api/reading.ts';
+import { complete, gather, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { parseMatcherExpression } from './match-expression.ts';
 
@@ -49,9 +49,7 @@ async function readDestinations(call: Call): Promise<Reading<ReadonlyMap<string,
       }),
     ),
   );
-  const destinations = new Map<string, string>();
-  for (const { data } of readings) for (const [name, destination] of data ?? []) destinations.set(name, destination);
-  return { data: destinations, ...mergeGaps(...readings) };
+  return withGaps(new Map(readings.flatMap(({ data = [] }) => [...data])), ...readings);
 }
 
 /** Maps a target's name to its destination. */
