@@ -15,12 +15,10 @@ const DEVICE_PROPERTY = /^(?:host|mapping|dirid|path)=/;
 
 export function claimedDevices(config: GuestConfig): readonly ClaimedDevice[] {
   const pattern = config.type === 'qemu' ? /^(?:hostpci|usb|virtiofs|parallel|serial)\d+$/ : /^dev\d+$/;
-  const claims: ClaimedDevice[] = [];
-  for (const [key, value] of config.values) {
-    // Serial sockets and USB redirected through SPICE use no host device.
-    if (!pattern.test(key) || value === 'socket' || /^(?:host=)?spice\b/.test(value)) continue;
-    claims.push({ key, device: value, mapping: mappingOf(value, key) });
-  }
+  // Serial sockets and USB redirected through SPICE use no host device.
+  const isVirtual = (device: string): boolean => device === 'socket' || /^(?:host=)?spice\b/.test(device);
+  const settings = [...config.values].filter(([key, device]) => pattern.test(key) && !isVirtual(device));
+  const claims = settings.map(([key, device]) => ({ key, device, mapping: mappingOf(device, key) }));
   return claims.sort((a, b) => byText(a.key, b.key));
 }
 
