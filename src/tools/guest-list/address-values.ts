@@ -10,6 +10,7 @@ import { isIP } from 'node:net';
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import {
   assembleNetwork,
+  type GuestNetwork,
   hasOnlyInternalAddresses,
   hasUnknownAddresses,
   ipOf,
@@ -18,8 +19,6 @@ import {
 import { type Family, isWithin, withoutPrefixLength } from '../../pve/inventory/ip-ranges.ts';
 import { type GuestFacts, type GuestValue, NOT_SET } from './guest-value.ts';
 import { unreported } from './inside-values.ts';
-
-type Network = ReturnType<typeof assembleNetwork>;
 
 /** In a value's items and synonyms, undefined stands for "not set", which `ip=none` finds. */
 const NO_ADDRESS = undefined;
@@ -67,7 +66,7 @@ function listAutomaticMethods(nics: readonly GuestNic[], family: Family | undefi
   return settings.filter((setting) => setting === 'dhcp' || setting === 'auto');
 }
 
-function addressCellOfGuest(facts: GuestFacts, network: Network): readonly string[] {
+function addressCellOfGuest(facts: GuestFacts, network: GuestNetwork): readonly string[] {
   const labels = network.addresses.map((address) => labelAddress(address, network));
   if (hasOnlyInternalAddresses(network)) return ['none on its cards (reported)', ...labels];
   return completeCell(labels, network.nics, facts);
@@ -81,13 +80,13 @@ export function addressCellOfNic(facts: GuestFacts, nic: GuestNic): readonly str
 }
 
 /** Joins the configured cards with the interfaces that the guest reports (`live`). */
-function networkOf({ config, selfReport }: GuestFacts): Network {
+function networkOf({ config, selfReport }: GuestFacts): GuestNetwork {
   return assembleNetwork(config?.nics, selfReport?.live);
 }
 
 function labelAddress(
-  { address, source, nic, interface: interfaceName }: Network['addresses'][number],
-  { nicsKnown }: Network,
+  { address, source, nic, interface: interfaceName }: GuestNetwork['addresses'][number],
+  { nicsKnown }: GuestNetwork,
 ): string {
   if (source === 'config') return `${address} (configured)`;
   // The address is on none of the configured cards: `172.17.0.1/16 (reported on docker0)`.

@@ -22,19 +22,15 @@ import type { MatchList } from './read-matches.ts';
 type GapFields = Pick<Answer, 'gaps' | 'gapsToHighlight' | 'gapsAlreadyInHeadline'>;
 
 export function describeGaps(call: Call, list: MatchList): GapFields {
-  const { outcome: search, table } = list;
+  const { columns, outcome: search, table } = list;
   const undecidedGaps = unknownValueGaps(search.undecided);
-  return {
-    gaps: mergeGaps(search.gaps, undecidedGaps, table.gaps),
-    gapsToHighlight: findGapsToHighlight(list, undecidedGaps),
-    gapsAlreadyInHeadline: findGapsAlreadyInHeadline(call, list, undecidedGaps),
-  };
-}
-
-function findGapsToHighlight({ columns, outcome: search, table }: MatchList, undecidedGaps: Gaps): Gaps {
   // With a condition on a detail such as `onboot`, whatever the search couldn't read is highlighted too.
   const conditionGaps = columns.comparesDetail ? mergeGaps(search.gaps, undecidedGaps) : undecidedGaps;
-  return mergeGaps(conditionGaps, table.gapsToHighlight ?? NO_GAPS);
+  return {
+    gaps: mergeGaps(search.gaps, undecidedGaps, table.gaps),
+    gapsToHighlight: mergeGaps(conditionGaps, table.gapsToHighlight ?? NO_GAPS),
+    gapsAlreadyInHeadline: findGapsAlreadyInHeadline(call, list, undecidedGaps),
+  };
 }
 
 function findGapsAlreadyInHeadline(call: Call, list: MatchList, undecidedGaps: Gaps): Gaps | undefined {
