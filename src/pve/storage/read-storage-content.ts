@@ -1,6 +1,6 @@
 import { byText, listOf, numberOf, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
 import { hiddenGaps } from '../../api/make-gaps.ts';
-import { type Gaps, gather, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { complete, type Gaps, gather, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { cleanText, repairMojibake } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
 import { LUN_PLUGINS } from '../inventory/storage-kinds.ts';
@@ -45,24 +45,15 @@ export async function readStorageContent(
   const wanted = content === undefined ? kinds : [content].filter(isConfigured);
   const nonBackupKinds = wanted.filter((kind) => kind !== 'backup');
   const isKindVisible = await Promise.all(nonBackupKinds.map((kind) => canSeeAny(call, query, kind)));
+  const readPlain = async () => complete(parseVolumes((await readContent(call, { node, storage }, { content, vmid })).data));
   const { data, ...gaps } = await gather({
-    plain: isKindVisible.includes(true) ? readVolumeList(call, { node, storage }, content, vmid) : NOT_ASKED,
+    plain: isKindVisible.includes(true) ? readPlain() : NOT_ASKED,
     backups: wanted.includes('backup') ? readStorageBackups(call, query) : NOT_ASKED,
   });
   // Filter by vmid again, because the API's filter lets through ISO images and the like, which belong to no guest.
   const nonBackups = (data.plain ?? []).filter((v) => v.content !== 'backup' && (vmid === undefined || v.vmid === vmid));
   const volumes = [...nonBackups, ...(data.backups ?? []).map(backupVolume)];
   return withGaps(volumes.sort(byKind), gaps, await hiddenContentGaps(call, query, nonBackupKinds));
-}
-
-async function readVolumeList(
-  call: Call,
-  where: { node: string; storage: string },
-  content: string | undefined,
-  vmid: number | undefined,
-): Promise<Reading<readonly Volume[]>> {
-  const { data } = await readContent(call, where, { content, vmid });
-  return { data: parseVolumes(data), ...NO_GAPS };
 }
 
 /** Returns the space that a volume takes, as far as that is known: a disk file's real size, or else its size. */
@@ -93,17 +84,8 @@ export function parseVolumes(data: unknown): readonly Volume[] {
 }
 
 function backupVolume(backup: Backup): Volume {
-  return {
-    volid: backup.volid,
-    content: 'backup',
-    vmid: backup.vmid,
-    size: backup.size,
-    used: undefined,
-    format: backup.format,
-    time: backup.time,
-    parent: undefined,
-    backup,
-  };
+  const { volid, vmid, size, format, time } = backup;
+  return { volid, content: 'backup', vmid, size, used: undefined, format, time, parent: undefined, backup };
 }
 
 /** Sorts by content type, then newest first, then by name. */
