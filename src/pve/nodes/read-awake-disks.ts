@@ -17,14 +17,6 @@ export interface CheckedDisk extends Disk {
   readonly isLate?: boolean;
 }
 
-function listWithoutHealth(call: Call, node: string): Promise<readonly Disk[]> {
-  return readDisks(call, node, false);
-}
-
-function listWithHealth(call: Call, node: string): Promise<readonly Disk[]> {
-  return readDisks(call, node, true);
-}
-
 /** Whether a disk may be spun down. SSDs never are, and Ceph keeps its OSDs busy all the time. */
 export function canSleep({ type, use }: Disk): boolean {
   return type !== 'ssd' && type !== 'nvme' && use?.startsWith('Ceph OSD') !== true;
@@ -35,7 +27,7 @@ const MAX_SMART_READS = 24;
 
 /** Lists all disks of a node, and runs smartctl once on each that can't sleep. */
 export async function readAwakeDisks(call: Call, node: string): Promise<Reading<readonly CheckedDisk[]>> {
-  const disks = await listWithoutHealth(call, node);
+  const disks = await readDisks(call, node, false);
   const awake = disks.filter((disk) => !canSleep(disk));
   const { data, ...gaps } = await readHealthPerDisk(call, node, disks, awake.slice(0, MAX_SMART_READS));
   return withGaps(
@@ -61,11 +53,11 @@ const SINGLE_REQUEST_LIMITS = { disks: 4, sleeping: 1 };
  * @param from how many disks earlier pages have read
  */
 export async function readAllDisks(call: Call, node: string, from = 0): Promise<Reading<readonly CheckedDisk[]>> {
-  const disks = await listWithoutHealth(call, node);
+  const disks = await readDisks(call, node, false);
   const fitsOneRequest =
     disks.length <= SINGLE_REQUEST_LIMITS.disks && disks.filter(canSleep).length <= SINGLE_REQUEST_LIMITS.sleeping;
   return fitsOneRequest && from === 0
-    ? complete(await listWithHealth(call, node))
+    ? complete(await readDisks(call, node, true))
     : readHealthPerDisk(call, node, disks, disks.slice(from));
 }
 

@@ -1,6 +1,6 @@
 import { attemptReading } from '../../api/attempt.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { deniedAsHidden } from '../../api/make-gaps.ts';
+import { hiddenAs } from '../../api/make-gaps.ts';
 import { complete, gather, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { readAllDisks } from './read-awake-disks.ts';
@@ -40,8 +40,7 @@ export async function readNodeDisks(
 ): Promise<Reading<NodeDisks>> {
   const read = async <T>(section: DiskSection, reader: () => Promise<Reading<T>>): Promise<Reading<T | undefined>> => {
     if (!wanted.has(section)) return complete(undefined);
-    const { data, ...gaps } = await attemptReading(reader, { node });
-    return { data, ...deniedAsHidden(gaps, DISK_SECTION_LABELS[section]) };
+    return hiddenAs(DISK_SECTION_LABELS[section], attemptReading(reader, { node }));
   };
   const { data, ...gaps } = await gather({
     disks: read('disks', () => (health ? readDisksWithSmart(call, node) : readDisks(call, node, false).then(complete))),
