@@ -1,10 +1,11 @@
 import { shortList } from '../../answer/units.ts';
 import { eachNode } from '../../api/fan-out.ts';
-import { listOf, numberOf, timeOf } from '../../api/lenient.ts';
+import { numberOf } from '../../api/lenient.ts';
 import { unreadGaps } from '../../api/make-gaps.ts';
 import { complete, type Reading, withGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import type { Call } from '../api/call.ts';
+import { readLastHour } from './read-io-delay.ts';
 
 /** The size of each node's ZFS cache in bytes. A node is absent if the size is unknown, as it always is before 9.0. */
 export type ZfsCaches = ReadonlyMap<string, number>;
@@ -17,7 +18,7 @@ export type ZfsCaches = ReadonlyMap<string, number>;
 export async function readZfsCaches(call: Call, nodes: readonly string[]): Promise<Reading<ZfsCaches>> {
   if (nodes.length === 0 || !atLeast(await call.release(), '9.0')) return complete(new Map());
   const perNode = await eachNode(call, nodes, async (_, node) =>
-    latestCacheSize((await call.get('/nodes/{node}/rrddata', { node }, { timeframe: 'hour', cf: 'AVERAGE' })).data),
+    (await readLastHour(call, node)).flatMap((row) => numberOf(row['arcsize']) ?? []).at(-1),
   );
   const caches = new Map(perNode.results.flatMap(({ item, data }) => (data === undefined ? [] : [[item, data] as const])));
   return withGaps(
@@ -25,11 +26,4 @@ export async function readZfsCaches(call: Call, nodes: readonly string[]): Promi
     perNode.gaps,
     unreadGaps(perNode.left.length > 0, `the ZFS cache of ${shortList(perNode.left)} was not read in time`),
   );
-}
-
-function latestCacheSize(data: unknown): number | undefined {
-  return [...listOf(data, 'metrics')]
-    .sort((a, b) => (timeOf(a['time']) ?? 0) - (timeOf(b['time']) ?? 0))
-    .flatMap((row) => numberOf(row['arcsize']) ?? [])
-    .at(-1);
 }
