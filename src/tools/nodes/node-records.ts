@@ -8,39 +8,29 @@ import type { Inventory, Node } from '../../pve/inventory/inventory.ts';
 import { type Service, serviceVerdict } from '../../pve/inventory/read-services.ts';
 import type { NodeClock, NodeStatus, Pressure, Subscription } from '../../pve/nodes/read-node-status.ts';
 import { kernelPending, type NodeVersions } from '../../pve/nodes/read-node-versions.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
 
 /** The node's live status or, if that is unavailable, the status it last reported to the cluster. */
 export function statusRecord(live: NodeStatus | undefined, listedNode: Node, inventory: Inventory, guestVisibility: Gaps) {
   const counts = guestCounts(inventory, guestVisibility).get(listedNode.node);
   const { status, cpu, mem, maxMem, disk, maxDisk, uptime } = listedNode;
-  if (live === undefined)
-    return {
-      status,
-      cpu,
-      mem: shareOf(mem, maxMem),
-      mem_used: mem,
-      memory: maxMem,
-      root_used: disk,
-      root: maxDisk,
-      uptime,
-      ...counts,
-    };
+  const { memory, root } = live ?? { memory: { used: mem, total: maxMem }, root: { used: disk, total: maxDisk } };
   return {
-    ...live,
+    ...(live ?? { uptime }),
     status,
     cpu,
-    load: live.load.length === 0 ? undefined : live.load.map(String),
-    cpu_model: live.cpuModel,
-    cpu_level: live.cpuLevel,
-    mem: shareOf(live.memory.used, live.memory.total),
-    mem_used: live.memory.used,
-    memory: live.memory.total,
-    swap_used: live.swap.used,
-    swap: live.swap.total,
-    root_used: live.root.used,
-    root: live.root.total,
-    pve_manager: live.manager,
-    secure_boot: live.secureBoot,
+    load: nonEmpty(live?.load.map(String)),
+    cpu_model: live?.cpuModel,
+    cpu_level: live?.cpuLevel,
+    mem: shareOf(memory.used, memory.total),
+    mem_used: memory.used,
+    memory: memory.total,
+    swap_used: live?.swap.used,
+    swap: live?.swap.total,
+    root_used: root.used,
+    root: root.total,
+    pve_manager: live?.manager,
+    secure_boot: live?.secureBoot,
     ...counts,
   };
 }
