@@ -4,7 +4,7 @@
  */
 
 import { attempt } from '../../api/attempt.ts';
-import { eachNode } from '../../api/fan-out.ts';
+import { readByNode } from '../../api/fan-out.ts';
 import { hiddenAs } from '../../api/make-gaps.ts';
 import { gather, NOT_ASKED, withGaps } from '../../api/reading.ts';
 import { hasDefaultRoute } from '../../models/nodes/network-faults.ts';
@@ -21,10 +21,8 @@ export const UNKNOWN = 'unknown';
 /** @param names the columns that were asked for */
 export async function readNodeColumns(call: Call, inventory: Inventory, names: readonly string[]) {
   const wants = (...columns: readonly string[]): boolean => columns.some((column) => names.includes(column));
-  async function readEach<T>(isWanted: boolean, what: string, read: (call: Call, node: string) => Promise<T>) {
-    const { byItem, gaps } = await eachNode(call, isWanted ? onlineNodes(inventory) : [], read);
-    return hiddenAs(what, withGaps(byItem, gaps));
-  }
+  const readEach = <T>(isWanted: boolean, what: string, read: (call: Call, node: string) => Promise<T>) =>
+    hiddenAs(what, readByNode(call, isWanted ? onlineNodes(inventory) : [], read));
   const wantsCpu = wants('sockets', 'physical_cores', 'cpu_model');
   const wantsSoftware = wants('version', 'kernel');
   const statusName = [wantsCpu && 'processors', wantsSoftware && 'versions and kernels'].filter(Boolean).join(', ');
