@@ -168,33 +168,18 @@ export function resolutionText({ resolutions }: Grid): string {
 type WarnAt = (series: SeriesSpec) => number | undefined;
 
 export function statisticsSections(digests: readonly SeriesDigest[], warnAt: WarnAt) {
-  return {
-    percentages: rowsWithUnit(digests, 'share', warnAt),
-    sizes: sizeRows(digests, warnAt),
-    rates: rowsWithUnit(digests, 'rate', warnAt),
-    load: rowsWithUnit(digests, 'number', warnAt)?.map((row) => ({ ...row, cpus: row.limit })),
-  };
-}
-
-function rowsWithUnit(digests: readonly SeriesDigest[], unit: Unit, warnAt: WarnAt) {
-  const rows = digests
-    .filter((digest) => digest.series.unit === unit)
-    .map((digest) => ({
-      ...digest,
-      series: digest.series.name,
-      per_day: digest.perDay,
-      max_at: digest.maxAt,
-      missing: digest.missing === 0 ? undefined : digest.missing,
-      warn: warnAt(digest.series),
-    }));
-  return nonEmpty(rows);
-}
-
-function sizeRows(digests: readonly SeriesDigest[], warnAt: WarnAt) {
-  return rowsWithUnit(digests, 'bytes', warnAt)?.map((row) => ({
-    ...row,
-    used: row.limit === undefined || row.last === undefined ? undefined : Math.min(1, row.last / row.limit),
-  }));
+  const toRow = (digest: SeriesDigest) => ({
+    ...digest,
+    series: digest.series.name,
+    per_day: digest.perDay,
+    max_at: digest.maxAt,
+    missing: digest.missing === 0 ? undefined : digest.missing,
+    warn: warnAt(digest.series),
+    used: digest.limit === undefined || digest.last === undefined ? undefined : Math.min(1, digest.last / digest.limit),
+    cpus: digest.limit,
+  });
+  const rowsIn = (unit: Unit) => nonEmpty(digests.filter(({ series }) => series.unit === unit).map(toRow));
+  return { percentages: rowsIn('share'), sizes: rowsIn('bytes'), rates: rowsIn('rate'), load: rowsIn('number') };
 }
 
 /** A row's time is the start of what it covers, like that of an observation. */
@@ -210,14 +195,8 @@ export function pointRows(grid: Grid, series: readonly SeriesSpec[]) {
 const MIN_HIDDEN_SPIKE_SHARE = 1 / 3;
 
 /** The output, with a column of highest values beside each series whose averages would hide a spike. */
-export function outputWithSpikes(grid: Grid, digests: readonly SeriesDigest[]) {
-  const rows = downsample(
-    grid,
-    digests.map(({ series }) => series),
-    MAX_POINTS,
-  );
-  const largestExcess = (name: string): number =>
-    Math.max(...rows.map(({ values }) => (values.get(`${name}_high`) ?? 0) - (values.get(name) ?? 0)));
+export function outputWithSpikes(points: readonly Readonly<Record<string, number>>[], digests: readonly SeriesDigest[]) {
+  const largestExcess = (name: string): number => Math.max(...points.map((row) => (row[`${name}_high`] ?? 0) - (row[name] ?? 0)));
   const spiky = digests
     .filter(({ series, max = 0 }) => largestExcess(series.name) > max * MIN_HIDDEN_SPIKE_SHARE)
     .map(({ series }) => series.name);
