@@ -76,15 +76,8 @@ test('downsampling averages the values and leaves gaps empty', () => {
   const points = Array.from({ length: 120 }, (_u, i) => (i < 60 ? point(i * 60, { cpu: i % 2 }) : point(i * 60)));
   const rows = downsample(gridOf(points), [CPU], 60);
   expect(rows).toHaveLength(60);
-  expect(rows[0]).toEqual({
-    time: 0,
-    values: new Map([
-      ['cpu', 0.5],
-      ['cpu_low', 0],
-      ['cpu_high', 1],
-    ]),
-  });
-  expect(rows[59]?.values.size).toBe(0);
+  expect(rows[0]).toEqual({ time: -60, cpu: 0.5, cpu_low: 0, cpu_high: 1 });
+  expect(rows[59]).toEqual({ time: 117 * 60 });
 });
 
 test("a flat series' sparkline is as low as its level", () => {

@@ -116,7 +116,7 @@ export function digestSeries(grid: Grid, series: SeriesSpec): SeriesDigest | und
 }
 
 /** When the interval of a point began, given the first slot that it fills. */
-export function slotStartTime({ slots, step }: Grid, slot: number): number {
+function slotStartTime({ slots, step }: Grid, slot: number): number {
   // A point's `time` is the end of its interval, so the interval begins at the previous point's.
   const previous = slots[slot - 1];
   if (previous !== undefined) return previous.time;
@@ -135,30 +135,28 @@ function latestLimit(points: readonly Point[], name: string): number | undefined
   return value === 0 ? undefined : value;
 }
 
+export type PointRow = Readonly<Record<string, number>>;
+
 /**
- * Downsamples the grid to at most `maxPoints`. Each point has the time of its first slot, plus the average, minimum and
- * maximum of each series (e.g. `cpu`, `cpu_low` and `cpu_high`).
+ * Downsamples the grid to at most `maxPoints` rows. Each has the `time` at which it begins, like an observation, plus the
+ * average, minimum and maximum of each series (e.g. `cpu`, `cpu_low` and `cpu_high`).
  */
-export function downsample(
-  grid: Grid,
-  series: readonly SeriesSpec[],
-  maxPoints: number,
-): readonly { readonly time: number; readonly values: ReadonlyMap<string, number> }[] {
+export function downsample(grid: Grid, series: readonly SeriesSpec[], maxPoints: number): readonly PointRow[] {
   const { slots, step } = grid;
   const count = Math.min(maxPoints, slots.length);
-  const start = slots[0]?.time ?? 0;
+  const start = slotStartTime(grid, 0);
   return Array.from({ length: count }, (_unused, index) => {
     const from = Math.floor((index * slots.length) / count);
     const slice = slots.slice(from, Math.floor(((index + 1) * slots.length) / count));
-    const values = new Map<string, number>();
+    const row: Record<string, number> = { time: start + from * step };
     for (const spec of series) {
       const { avg, min } = digest(slice.map((point) => seriesValue(point.values, spec)));
       const { max } = digest(slice.map((point) => highestOf(point, spec)));
       if (avg === undefined || min === undefined || max === undefined) continue;
-      values.set(spec.name, avg);
-      values.set(`${spec.name}_low`, min);
-      values.set(`${spec.name}_high`, max);
+      row[spec.name] = avg;
+      row[`${spec.name}_low`] = min;
+      row[`${spec.name}_high`] = max;
     }
-    return { time: start + from * step, values };
+    return row;
   });
 }

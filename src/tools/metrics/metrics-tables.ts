@@ -23,7 +23,7 @@ import type { Circumstances } from '../../models/metrics/read-circumstances.ts';
 import { intervalsOf, type Point, type SeriesSpec, type Unit } from '../../pve/metrics/read-metrics.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { lengthOf } from '../../util/time/period.ts';
-import { downsample, type Grid, type SeriesDigest, slotStartTime } from './metrics-digest.ts';
+import type { Grid, PointRow, SeriesDigest } from './metrics-digest.ts';
 
 export const MAX_POINTS = 60;
 
@@ -182,20 +182,11 @@ export function statisticsSections(digests: readonly SeriesDigest[], warnAt: War
   return { percentages: rowsIn('share'), sizes: rowsIn('bytes'), rates: rowsIn('rate'), load: rowsIn('number') };
 }
 
-/** A row's time is the start of what it covers, like that of an observation. */
-export function pointRows(grid: Grid, series: readonly SeriesSpec[]) {
-  const firstInterval = (grid.slots[0]?.time ?? 0) - slotStartTime(grid, 0);
-  return downsample(grid, series, MAX_POINTS).map((point) => ({
-    time: point.time - firstInterval,
-    ...Object.fromEntries(point.values),
-  }));
-}
-
 /** A row's average hides a spike if the row's highest value exceeds it by this share of the series' maximum. */
 const MIN_HIDDEN_SPIKE_SHARE = 1 / 3;
 
 /** The output, with a column of highest values beside each series whose averages would hide a spike. */
-export function outputWithSpikes(points: readonly Readonly<Record<string, number>>[], digests: readonly SeriesDigest[]) {
+export function outputWithSpikes(points: readonly PointRow[], digests: readonly SeriesDigest[]) {
   const largestExcess = (name: string): number => Math.max(...points.map((row) => (row[`${name}_high`] ?? 0) - (row[name] ?? 0)));
   const spiky = digests
     .filter(({ series, max = 0 }) => largestExcess(series.name) > max * MIN_HIDDEN_SPIKE_SHARE)
