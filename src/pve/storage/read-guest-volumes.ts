@@ -85,14 +85,7 @@ async function readListing(call: Call, { row, type }: Listing): Promise<readonly
   const { node, storage } = row;
   const { data } = await call.get('/nodes/{node}/storage/{storage}/content', { node, storage }, { content: CONTENT_TYPES[type] });
   const place = { storage, node: row.shared ? undefined : node };
-  return parseVolumes(data).map(({ volid, vmid, size, used, parent }) => ({
-    volid,
-    vmid: vmid ?? ownerOf(volid),
-    size,
-    used,
-    parent,
-    ...place,
-  }));
+  return parseVolumes(data).map((volume) => ({ ...volume, vmid: volume.vmid ?? ownerOf(volume.volid), ...place }));
 }
 
 function listingKey(storage: string, node: string, type: GuestType): string {

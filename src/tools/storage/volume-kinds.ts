@@ -20,13 +20,12 @@ export const kindColumns = {
 
 /** Returns a storage's totals for each kind of content. */
 export function kindRows(storage: string, volumes: readonly PlacedVolume[]): readonly RowOf<typeof kindColumns>[] {
-  return [...new Set(volumes.map((volume) => volume.content))].map((content) => {
-    const sameKind = volumes.filter((volume) => volume.content === content);
+  return [...groupBy(volumes, ({ content }) => content)].map(([content, sameKind]) => {
     const size = sizesAddUp(sameKind) ? totalSize(sameKind) : 0;
     const times = sameKind.flatMap((volume) => volume.time ?? []);
     return {
       storage,
-      node: sameKind[0]?.node,
+      node: sameKind[0].node,
       content,
       volumes: sameKind.length,
       size: size === 0 ? undefined : size,
