@@ -52,14 +52,12 @@ export async function readUnused(call: Call, search: Search, inventory: Inventor
   const opinions = await Promise.all(
     others.map((other) => attemptReading(() => readOtherCluster(other, { ...search, volumes, unlisted: [] }, definitions))),
   );
+  const statesOf = (volume: PlacedVolume) => opinions.map(({ data: stateOf }) => stateOf?.(volume) ?? 'unknown');
   const verdicts = own.data.verdicts.map((verdict): Verdict => {
     if (verdict.state !== 'unused' || verdict.volume.node !== undefined) return verdict;
-    const states = opinions.map(({ data: stateOf }) => stateOf?.(verdict.volume) ?? 'unknown');
-    return { ...verdict, state: states.find((state) => state !== 'unused') ?? 'unused' };
+    return { ...verdict, state: statesOf(verdict.volume).find((state) => state !== 'unused') ?? 'unused' };
   });
-  const isDoubted = volumes.some((volume) =>
-    opinions.some(({ data: stateOf }) => (stateOf?.(volume) ?? 'unknown') === 'unknown'),
-  );
+  const isDoubted = volumes.some((volume) => statesOf(volume).includes('unknown'));
   return withGaps(
     { ...own.data, verdicts },
     own,
