@@ -27,18 +27,17 @@ export function namedSeries(names: readonly string[] | undefined, target: Metric
   if (names.includes('all')) return known;
   const knownNames = known.map((series) => series.name);
   const requestedNames = names.flatMap((name) => nonEmpty(findSeriesCalled(name, known)) ?? name);
-  for (const name of requestedNames) {
-    if (knownNames.includes(name)) continue;
-    const suggestion = closest(name, knownNames);
-    const existsForOtherTargets = Object.values(SERIES)
-      .flat()
-      .some((series) => series.name === name);
-    const fault = existsForOtherTargets ? `is not recorded for a ${kindWord(target)}` : 'is not the name of a series';
-    throw new ApiError('bad-argument', `series: ${JSON.stringify(name)} ${fault}.`, {
-      hint: `${suggestion === undefined ? '' : `Did you mean ${suggestion}? `}Recorded: ${knownNames.join(', ')}.`,
-    });
-  }
-  return known.filter((series) => requestedNames.includes(series.name));
+  const name = requestedNames.find((requested) => !knownNames.includes(requested));
+  if (name === undefined) return known.filter((series) => requestedNames.includes(series.name));
+
+  const suggestion = closest(name, knownNames);
+  const existsForOtherTargets = Object.values(SERIES)
+    .flat()
+    .some((series) => series.name === name);
+  const fault = existsForOtherTargets ? `is not recorded for a ${kindWord(target)}` : 'is not the name of a series';
+  throw new ApiError('bad-argument', `series: ${JSON.stringify(name)} ${fault}.`, {
+    hint: `${suggestion === undefined ? '' : `Did you mean ${suggestion}? `}Recorded: ${knownNames.join(', ')}.`,
+  });
 }
 
 /** Returns the names of the series that a word stands for. There can be several, as for `network`. */
