@@ -10,7 +10,7 @@ import type { Storage } from '../../pve/storage/read-storage.ts';
 import { wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 import { isOftenAway, readAbsences } from '../metrics/read-absences.ts';
 import { isOnSchedule } from './history/due-jobs.ts';
-import type { BackupHistory, BackupRun, GuestRun } from './history/history.ts';
+import { type BackupHistory, type BackupRun, type GuestRun, hasLoggedCommand } from './history/history.ts';
 import type { LocationReading } from './read-coverage.ts';
 
 /**
@@ -44,18 +44,14 @@ export async function readAsleepStorages(
 
 /** Whether the last scheduled run to a storage couldn't reach it, and no run has reached it since. It may then be broken. */
 export function wasOffAtLastRun({ runs }: BackupHistory, storage: string): boolean {
+  // A run that can't reach its storage ends before it logs its command.
   const runsToStorage = runs.filter(({ target }) => target === storage);
   // A manual backup that didn't reach the storage is ignored, because a storage that sleeps by day is expected to be off then.
-  const last = runsToStorage.find((run) => hasReachedStorage(run) || isScheduled(run));
+  const last = runsToStorage.find((run) => hasLoggedCommand(run) || isScheduled(run));
   if (last === undefined) return false;
   // The storage works if that run, or one on any node that was still active after it began, has reached it.
   const runsSince = runsToStorage.filter(({ task }) => wasActiveAfter(task, last.task.start ?? 0));
-  return !runsSince.some(hasReachedStorage);
-}
-
-/** A run that can't reach its storage ends before it logs its command. */
-function hasReachedStorage({ log }: BackupRun): boolean {
-  return log?.command !== undefined;
+  return !runsSince.some(hasLoggedCommand);
 }
 
 function isScheduled({ task, jobs }: BackupRun): boolean {

@@ -17,7 +17,7 @@ import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import { hasSucceeded, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
 import { DAY } from '../../../util/time/durations.ts';
 import { findDueJobs, groupByStart, wasDue } from './due-jobs.ts';
-import { type BackupHistory, type BackupRun, runsOn } from './history.ts';
+import { type BackupHistory, type BackupRun, hasLoggedCommand, runsOn } from './history.ts';
 import { findFailureStreak, jobRunsByNode } from './job-results.ts';
 
 const COUNTED_RUNS = 14;
@@ -89,7 +89,7 @@ function selectOwnRuns(
 ): readonly BackupRun[] {
   const certainRuns = possibleRuns.filter(hasResultAndOneJob);
   // If no log shows the job running at its scheduled time, as with one that is started by hand, the times say nothing.
-  const keepsToSchedule = certainRuns.some((run) => hasCommand(run) && wasDue(job, run.task));
+  const keepsToSchedule = certainRuns.some((run) => hasLoggedCommand(run) && wasDue(job, run.task));
   if (!keepsToSchedule) return certainRuns;
   const plausibleRuns = keepLoggedOrDue(history, job, node, possibleRuns);
   return groupRunsByStart(plausibleRuns).flatMap(pickOwnRun);
@@ -103,7 +103,7 @@ function keepLoggedOrDue(history: BackupHistory, job: BackupJob, node: string, r
   const nodeTasks = runsOn(history, node).map(({ task }) => task);
   const enabledJobs = history.jobs.filter(({ enabled }) => enabled);
   const dueJobsByTask = findDueJobs(nodeTasks, enabledJobs);
-  return runs.filter((run) => hasCommand(run) || dueJobsByTask.get(run.task)?.includes(job));
+  return runs.filter((run) => hasLoggedCommand(run) || dueJobsByTask.get(run.task)?.includes(job));
 }
 
 /** Groups the runs that started together. */
@@ -126,10 +126,6 @@ function pickOwnRun(together: readonly BackupRun[]): readonly BackupRun[] {
 /** Whether the run has succeeded or failed, and fits no other job. */
 function hasResultAndOneJob(run: BackupRun): boolean {
   return run.jobs.length === 1 && (hasFailed(run) || hasSucceeded(run.task));
-}
-
-function hasCommand({ log }: BackupRun): boolean {
-  return log?.command !== undefined;
 }
 
 function hasFailed(run: BackupRun): boolean {
