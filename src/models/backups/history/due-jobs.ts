@@ -7,6 +7,7 @@ import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import type { Task } from '../../../pve/tasks/read-tasks.ts';
 import { MAX_START_DELAY_S, startedTogether } from '../../../pve/tasks/streaks.ts';
 import { derive } from '../../../util/collections/derive.ts';
+import { groupAdjacent } from '../../../util/collections/group-adjacent.ts';
 import { DAY, HOUR } from '../../../util/time/durations.ts';
 import { createDueTest, longestPause, runsPerDay } from '../../../util/time/schedule.ts';
 import type { BackupRun } from './history.ts';
@@ -27,13 +28,7 @@ export function isFrequent(job: BackupJob): boolean {
 
 /** Splits tasks, newest first, into those that started together. */
 export function groupByStart(tasks: readonly Task[]): readonly (readonly [Task, ...Task[]])[] {
-  const groups: [Task, ...Task[]][] = [];
-  for (const task of tasks) {
-    const group = groups.at(-1);
-    if (group !== undefined && startedTogether(group[0], task)) group.push(task);
-    else groups.push([task]);
-  }
-  return groups;
+  return groupAdjacent(tasks, startedTogether);
 }
 
 /**

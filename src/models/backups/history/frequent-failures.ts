@@ -15,8 +15,10 @@
 
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import { hasSucceeded, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
+import { startedTogether } from '../../../pve/tasks/streaks.ts';
+import { groupAdjacent } from '../../../util/collections/group-adjacent.ts';
 import { DAY } from '../../../util/time/durations.ts';
-import { findDueJobs, groupByStart, wasDue } from './due-jobs.ts';
+import { findDueJobs, wasDue } from './due-jobs.ts';
 import { type BackupHistory, type BackupRun, hasLoggedCommand, runsOn } from './history.ts';
 import { findFailureStreak, jobRunsByNode } from './job-results.ts';
 
@@ -92,7 +94,7 @@ function selectOwnRuns(
   const keepsToSchedule = certainRuns.some((run) => hasLoggedCommand(run) && wasDue(job, run.task));
   if (!keepsToSchedule) return certainRuns;
   const plausibleRuns = keepLoggedOrDue(history, job, node, possibleRuns);
-  return groupRunsByStart(plausibleRuns).flatMap(pickOwnRun);
+  return groupAdjacent(plausibleRuns, (first, run) => startedTogether(first.task, run.task)).flatMap(pickOwnRun);
 }
 
 /**
@@ -104,12 +106,6 @@ function keepLoggedOrDue(history: BackupHistory, job: BackupJob, node: string, r
   const enabledJobs = history.jobs.filter(({ enabled }) => enabled);
   const dueJobsByTask = findDueJobs(nodeTasks, enabledJobs);
   return runs.filter((run) => hasLoggedCommand(run) || dueJobsByTask.get(run.task)?.includes(job));
-}
-
-/** Groups the runs that started together. */
-function groupRunsByStart(runs: readonly BackupRun[]): readonly (readonly BackupRun[])[] {
-  const runByTask = new Map(runs.map((run) => [run.task, run]));
-  return groupByStart([...runByTask.keys()]).map((tasks) => tasks.flatMap((task) => runByTask.get(task) ?? []));
 }
 
 /**
