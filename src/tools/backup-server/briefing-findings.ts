@@ -18,6 +18,7 @@ import { unreadServerCheck } from '../../health/backup-server/unread-server.ts';
 import type { Reports } from '../../models/backup-server/read-reports.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { uniqueBy } from '../../util/collections/unique.ts';
 
 export const findingsTable = table({
   severity: text(SEVERITIES.join(', ')),
@@ -69,7 +70,7 @@ function reasonKey([{ finding, cause, consequences }]: ObjectProblems): string {
 /** Picks the objects that get a row of their own: the first few, and the first with each further reason. */
 function selectForOwnRow(objects: readonly ObjectProblems[]): readonly ObjectProblems[] {
   if (objects.length <= MAX_ROWS_PER_CHECK) return objects;
-  const firstOfEachReason = new Set([...groupBy(objects, reasonKey).values()].map(([first]) => first));
+  const firstOfEachReason = new Set(uniqueBy(objects, reasonKey));
   return objects.filter((object, index) => index < MAX_ROWS_PER_CHECK - 1 || firstOfEachReason.has(object));
 }
 

@@ -173,9 +173,10 @@ async function runSearches(
   let lastRoundsSearches: readonly Search[] = [];
   for (let round = 0; ; round += 1) {
     const logsPerSearch = 1 + Math.floor(round / ROUNDS_PER_SPEED_UP);
+    const nextTasks = (search: Search) => unique(search(history).filter(reader.canRead)).slice(0, logsPerSearch);
     // The last round's searches go on first. Once they have ended, all stages are asked again, because a new log can give an
     // ended search more to ask for.
-    const steps = planRound([lastRoundsSearches, ...stages], (search) => takeReadable(search(history), logsPerSearch, reader));
+    const steps = planRound([lastRoundsSearches, ...stages], nextTasks);
     if (steps.length === 0) return withGaps(history, reader.gaps());
     lastRoundsSearches = steps.map(({ search }) => search);
     await Promise.all(unique(steps.flatMap(({ tasks }) => tasks)).map(reader.read));
@@ -199,15 +200,6 @@ function planRound(
     if (steps.length > 0) return steps;
   }
   return [];
-}
-
-function takeReadable(tasks: readonly Task[], maxCount: number, { canRead }: LogReader): readonly Task[] {
-  const readable: Task[] = [];
-  for (const task of tasks) {
-    if (canRead(task) && !readable.includes(task)) readable.push(task);
-    if (readable.length === maxCount) break;
-  }
-  return readable;
 }
 
 interface LogReader {
