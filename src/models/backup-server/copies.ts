@@ -124,9 +124,7 @@ export function createCopyFinder(
   return (group) => ({
     synced: routes.flatMap((route) => {
       const place = syncTargetOf(route, group);
-      if (place === undefined) return [];
-      const copy = judgeCopy(facts, route, place, group);
-      return [{ ...copy, isOverdue: isJobToBlame(copy.state, route.job, now) }];
+      return place === undefined ? [] : judgeCopy(facts, route, place, group);
     }),
     tapes: (tapeJobs.get(group.server) ?? []).filter((job) => covers(job, group) && facts.selects(job, group) !== false),
     origin: findOrigin(facts, group),
@@ -134,7 +132,7 @@ export function createCopyFinder(
 }
 
 /** Judges what one sync job has made of a group at its target `place`. */
-function judgeCopy(facts: CopyFacts, route: CopyRoute, place: RouteEnd, original: ServerGroup): Omit<SyncedCopy, 'isOverdue'> {
+function judgeCopy(facts: CopyFacts, route: CopyRoute, place: RouteEnd, original: ServerGroup): SyncedCopy {
   const { job } = route;
   const isSelected = facts.selects(job, original);
   const obstacle = isSelected === false ? undefined : findObstacle(facts, job, original);
@@ -170,7 +168,8 @@ function judgeCopy(facts: CopyFacts, route: CopyRoute, place: RouteEnd, original
   }
 
   const state = copiedTime === undefined ? stateWithoutUsableCopy() : stateOfUsableCopy(copiedTime);
-  return { route, place, isFiltered, obstacle, group: copy, newest: copiedTime, state };
+  const isOverdue = isJobToBlame(state, job, facts.now);
+  return { route, place, isFiltered, isOverdue, obstacle, group: copy, newest: copiedTime, state };
 }
 
 /**

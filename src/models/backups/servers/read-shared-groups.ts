@@ -70,8 +70,7 @@ export async function readGroupSharing(call: Call, listing: ServerListing): Prom
   const ownCluster = await readWriter(call, inquiry);
   if (ownCluster === undefined) return { sharedWith: new Map(), undecided: new Set(), areAllRead: false };
   const groups = unique(ownStorages.flatMap(({ listed }) => [...listed.groups.values()]));
-  const { sharedWith, undecided } = findSharedGroups(groups, ownCluster, neighbours);
-  return { sharedWith, undecided, areAllRead };
+  return { ...findSharedGroups(groups, ownCluster, neighbours), areAllRead };
 }
 
 /**
@@ -82,17 +81,16 @@ async function readWriter(call: Call, inquiry: Inquiry): Promise<Writer | undefi
   const { configuredServers, ownPlaceKeys, ownAddresses, waitMs } = inquiry;
   const { data: storagesAndGuests } = await readClusterClaims(call, configuredServers, waitMs());
   if (storagesAndGuests === undefined) return undefined;
-  const { cluster, guests, seesAllGuests, seesAllStorages } = storagesAndGuests;
   const targets = storagesAndGuests.targets
     .filter(({ place }) => ownPlaceKeys.has(placeKey(place)))
     .map((target) => confirmServerByAddress(target, ownAddresses));
-  const basics = { cluster, guests, seesAllGuests, seesAllStorages, targets };
+  const basics = { ...storagesAndGuests, targets };
   // It shows no storage in these places, so its jobs and identity aren't worth the requests, and are left unknown.
   if (targets.length === 0) return { ...basics, jobs: undefined, identity: {}, members: [] };
 
   const { data: details } = await attempt({}, () => withTimeout(call, waitMs()).wait(readJobsAndIdentity(call)));
   if (details === undefined) return undefined;
-  return { ...basics, jobs: details.jobs, identity: details.identity, members: details.members };
+  return { ...basics, ...details };
 }
 
 /** It can be uncertain which server a storage is on. The same address as one of this cluster's storages settles that. */
