@@ -1,13 +1,10 @@
 /** Works out which rule of a prune job keeps each snapshot of a group. */
 
 import { KEEP_RULES, type KeepRule, type PruneJob } from '../../pbs/jobs/job.ts';
+import type { Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
 import { DAY } from '../../util/time/durations.ts';
 
-interface PrunableSnapshot {
-  readonly time: number;
-  readonly finished: boolean;
-  readonly protected: boolean;
-}
+type PrunableSnapshot = Pick<Snapshot, 'time' | 'finished' | 'protected'>;
 
 /** The rule that keeps a snapshot, or its fate otherwise. `kept`: the job has no rules, or the snapshot may still be running. */
 export type Retention = KeepRule | 'protected' | 'kept' | 'removed';

@@ -48,7 +48,7 @@ export interface GuestMirror {
   readonly copies: readonly BackupCopy[];
 }
 
-interface MirrorFacts {
+export interface MirrorFacts {
   readonly listing: ServerListing;
   readonly creationTimes: CreationTimes;
 }

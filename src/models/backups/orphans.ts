@@ -6,10 +6,7 @@ import { type BackupCopy, type CreationTimes, countOfCopies, type GuestId, isCop
 export const REUSED_VMID_TEXT = 'VMID now belongs to another guest';
 
 /** A group of backups that don't belong to any visible guest. */
-export interface OrphanGroup {
-  readonly vmid: number | undefined;
-  readonly type: BackupCopy['type'];
-  readonly storage: string;
+export interface OrphanGroup extends Pick<BackupCopy, 'vmid' | 'type' | 'storage'> {
   readonly count: number;
   readonly newest: BackupCopy;
   /** In bytes; undefined if sizes are hidden. */
