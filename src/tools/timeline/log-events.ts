@@ -16,12 +16,8 @@ const SYSLOG_WARNING = 4;
 
 type DatedEntry = ClusterLogEntry & { readonly time: number };
 
-interface RepeatedEntry {
-  /** The first occurrence. */
-  readonly entry: DatedEntry;
-  lastTime: number;
-  count: number;
-}
+/** The occurrences of one message, oldest first. */
+type Occurrences = [DatedEntry, ...DatedEntry[]];
 
 const UNQUOTED: Readonly<Record<Level, string>> = {
   error: 'logged an error',
@@ -52,22 +48,22 @@ export function logEvents(entries: readonly ClusterLogEntry[], tasks: readonly T
 }
 
 /** @param entries oldest first */
-function mergeRepeats(entries: readonly DatedEntry[]): readonly RepeatedEntry[] {
-  const groups: RepeatedEntry[] = [];
+function mergeRepeats(entries: readonly DatedEntry[]): readonly Occurrences[] {
+  const groups: Occurrences[] = [];
   for (const entry of entries) {
-    const previous = groups.findLast((group) => IDENTIFYING_FIELDS.every((field) => group.entry[field] === entry[field]));
-    if (previous !== undefined && entry.time - previous.lastTime <= REPEAT_S) {
-      previous.count += 1;
-      previous.lastTime = entry.time;
-    } else groups.push({ entry, lastTime: entry.time, count: 1 });
+    const previous = groups.findLast(([first]) => IDENTIFYING_FIELDS.every((field) => first[field] === entry[field]));
+    if (previous !== undefined && entry.time - (previous.at(-1) ?? entry).time <= REPEAT_S) previous.push(entry);
+    else groups.push([entry]);
   }
   return groups;
 }
 
-function toEvent({ entry, lastTime, count }: RepeatedEntry): TimelineEvent {
+function toEvent(occurrences: Occurrences): TimelineEvent {
+  const [entry] = occurrences;
+  const span = (occurrences.at(-1) ?? entry).time - entry.time;
   const level = levelOf(entry.priority);
   const user = entry.user === undefined ? '' : ` (${entry.user})`;
-  const repeats = count === 1 ? '' : ` (${count} times in ${formatDuration(lastTime - entry.time)})`;
+  const repeats = occurrences.length === 1 ? '' : ` (${occurrences.length} times in ${formatDuration(span)})`;
   return {
     kind: 'other',
     time: entry.time,
