@@ -3,7 +3,7 @@
  * shown, so a count reveals nothing about text that was cut.
  */
 
-import { counted, formatDuration, isoTime, sum } from '../../answer/units.ts';
+import { counted, isoTime } from '../../answer/units.ts';
 import type { Level } from '../../logs/digest.ts';
 import { type NamedFault, recogniseFault } from '../../logs/faults.ts';
 import { levelOfLine } from '../../logs/line-level.ts';
@@ -14,14 +14,6 @@ import { groupBy } from '../../util/collections/group-by.ts';
 
 /** Above this many groups of identical lines (about a page), lines that differ only in their numbers are merged too. */
 const MAX_EXACT_GROUPS = 60;
-/** This many pauses of about the same length count as a rhythm. */
-const MIN_REGULAR_PAUSES = 3;
-/** The share of the lines' time span that those pauses must fill. */
-const MIN_REGULAR_SHARE = 0.75;
-/** Shorter pauses are ignored, because one occasion, such as a log-in, logs several lines in quick succession. */
-const SHORTEST_PAUSE_S = 5;
-/** A pause is regular if it is within a tenth of the median. */
-const PAUSE_TOLERANCE_DIVISOR = 10;
 
 type Lines = readonly [FoundLine, ...FoundLine[]];
 
@@ -94,20 +86,8 @@ function describeLines(lines: Lines): string {
     ...(text === undefined || lines.length === 1 ? [] : [`${lines.length} times`]),
     ...(lines.some((line) => comparableText(line) !== words) ? ['with other numbers'] : []),
     ...(lastValue === undefined ? [] : [`last ${lastValue}`]),
-    ...describeRhythm(lines, span),
     ...(span < 1 ? [] : [`${isOldestFirst ? 'last' : 'first'} at ${isoTime(end)}`]),
   ];
   const line = `${program}: ${text ?? `${counted(lines.length, 'line')}, not quoted`}`;
   return remarks.length === 0 ? line : `${line} (${remarks.join(', ')})`;
-}
-
-/** Names the usual pause between the lines, if such pauses fill most of their span. */
-function describeRhythm(lines: Lines, span: number): readonly string[] {
-  const pauses = lines
-    .map(({ time }, at) => Math.abs(time - (lines[at - 1]?.time ?? time)))
-    .filter((pause) => pause >= SHORTEST_PAUSE_S);
-  const medianPause = pauses.toSorted((a, b) => a - b)[Math.floor(pauses.length / 2)] ?? 0;
-  const regularPauses = pauses.filter((pause) => Math.abs(pause - medianPause) <= medianPause / PAUSE_TOLERANCE_DIVISOR);
-  const hasRhythm = regularPauses.length >= MIN_REGULAR_PAUSES && sum(regularPauses) > span * MIN_REGULAR_SHARE;
-  return hasRhythm ? [`about every ${formatDuration(medianPause)}`] : [];
 }

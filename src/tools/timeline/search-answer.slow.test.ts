@@ -167,10 +167,10 @@ describe('folding', () => {
       (_, n): JournalRow => [(n + 1) * 15 * MINUTE, `systemd-logind[7]: New session ${n} of user mon.`],
     );
 
-  test('many lines that differ in their numbers stand once, with their rhythm, and few stand apart', async () => {
+  test('many lines that differ in their numbers stand once, with their count, and few stand apart', async () => {
     give(logIns(90));
     expect(await found({ grep: 'session', since: '7d' })).toEqual([
-      `systemd-logind: New session 0 of user mon. (90 times, with other numbers, about every 15 min, first at ${ago(90 * 15 * MINUTE)})`,
+      `systemd-logind: New session 0 of user mon. (90 times, with other numbers, first at ${ago(90 * 15 * MINUTE)})`,
     ]);
     expect(await found({ grep: 'session', since: '50m' })).toHaveLength(3);
   });
