@@ -94,7 +94,7 @@ export function knownGroupsOf({
 export type CopyFinder = (group: ServerGroup) => Copies;
 
 /** The known groups, with the snapshots that were read and two look-ups. */
-interface CopyFacts extends Pick<KnownGroups, 'now' | 'routes' | 'isKnown'> {
+interface CopyFacts extends KnownGroups {
   readonly snapshots: ReadonlyMap<ServerGroup, readonly Snapshot[]>;
   /** Whether a job's filters select a group; undefined if they can't be evaluated. */
   selects(job: SyncJob | TapeJob, group: ServerGroup): boolean | undefined;
@@ -103,19 +103,15 @@ interface CopyFacts extends Pick<KnownGroups, 'now' | 'routes' | 'isKnown'> {
 }
 
 /** @param snapshots by group, newest first. A group that isn't in it shows only its count and its last finished backup. */
-export function createCopyFinder(
-  { now, routes, groups, tapeJobs, isKnown }: KnownGroups,
-  snapshots: ReadonlyMap<ServerGroup, readonly Snapshot[]>,
-): CopyFinder {
+export function createCopyFinder(known: KnownGroups, snapshots: ReadonlyMap<ServerGroup, readonly Snapshot[]>): CopyFinder {
+  const { routes, groups, tapeJobs } = known;
   const byKey = new Map(groups.map((group) => [groupKey(group), group]));
   const names = [...new Set(groups.map(groupName))];
   const jobs = [...routes.map(({ job }) => job), ...[...tapeJobs.values()].flat()];
   const filteringJobs = jobs.filter((job) => job.filters.length > 0);
   const verdictsByJob = new Map(filteringJobs.map((job) => [job, filterVerdicts(job.filters, names)]));
   const facts: CopyFacts = {
-    now,
-    routes,
-    isKnown,
+    ...known,
     snapshots,
     selects: (job, group) => job.filters.length === 0 || verdictsByJob.get(job)?.get(groupName(group)),
     groupAt: (end, { type, id }) =>

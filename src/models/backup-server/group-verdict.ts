@@ -141,7 +141,7 @@ export function createGroupJudge(
       failed: finished?.filter(({ verification }) => verification?.state === 'failed') ?? [],
       doubtfulSnapshots,
       verified: new Map(finished?.map((snapshot) => [snapshot, judgeVerification(snapshot, verifyFacts, now)])),
-      writing: findSnapshotInProgress(survey, server, group, newest, tasks, now),
+      writing: findSnapshotInProgress(survey, server, group, newest, tasks),
       isOverdue,
       interval,
       hasOtherOwner: isOverdue && currentOwners !== undefined && !currentOwners.has(group.owner),
@@ -245,7 +245,6 @@ function findSnapshotInProgress(
   group: ServerGroup,
   newest: Snapshot | undefined,
   tasks: readonly Task[],
-  now: number,
 ): GroupVerdict['writing'] {
   if (newest === undefined || !isUnfinished(newest)) return undefined;
   const isBeingBackedUp = tasks.some(({ status, start }) => status === undefined && Math.abs(start - newest.time) < HOUR);
@@ -254,7 +253,7 @@ function findSnapshotInProgress(
   if (isBeingBackedUp || isBeingSynced) return { snapshot: newest, maybe: false };
   // No such task was listed. That proves nothing if the token sees neither all tasks nor, as the group's owner, these.
   const seesTask = seesAllTasks(server.rights) || server.call.session.identity === group.owner;
-  return !seesTask && now - newest.time < DAY ? { snapshot: newest, maybe: true } : undefined;
+  return !seesTask && survey.now - newest.time < DAY ? { snapshot: newest, maybe: true } : undefined;
 }
 
 /** What is needed to judge a server's groups. */
