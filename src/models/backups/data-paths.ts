@@ -6,6 +6,7 @@
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { FileSystem } from '../../pve/guests/read-agent.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { splitNames } from '../../util/words/split-names.ts';
 
 /** Where packages, images and administrators put a service's own directory. */
 const PARENTS = ['', '/var/lib', '/var/opt', '/var/db', '/usr/local', '/srv', '/opt', '/data', '/mnt', '/bitnami'];
@@ -18,9 +19,9 @@ const DATABASES = `
 const SERVICES = 'home www html mail vmail git gitea forgejo gitlab nextcloud vaultwarden paperless docker/volumes';
 
 /** Matches a database's directory name, such as `mysql`, `postgres_data` or `pgsql-16`. */
-const DATABASE_DIR = `${anyOf(wordsOf(DATABASES))}(?:[_-]data|[_-]?\\d+)?(?:/|$)`;
+const DATABASE_DIR = `${anyOf(splitNames(DATABASES))}(?:[_-]data|[_-]?\\d+)?(?:/|$)`;
 /** Such a directory holds what can be made again from a database. */
-const DERIVED_DATA_DIR = anyOf(wordsOf('backup dump export log cache tmp temp'));
+const DERIVED_DATA_DIR = anyOf(splitNames('backup dump export log cache tmp temp'));
 /**
  * Matches an application's directory, up to three levels deep, such as `/opt/wiki` in `/opt/wiki/postgres`. A path through
  * derived data, such as `/opt/wiki/backups`, doesn't match.
@@ -29,7 +30,7 @@ const APPLICATION_DIR = `/(?:srv|opt|data|mnt|docker|home)(?:/(?!(?:[^/]*[_-])?$
 const DATABASE_PATH = new RegExp(`^${anyOf([...PARENTS, '/docker', APPLICATION_DIR])}/${DATABASE_DIR}`, 'i');
 /** Matches a service's directory, such as `/var/www`, but not those below it, which may hold only downloads or thumbnails. */
 const SERVICE_PATH = new RegExp(
-  `^${anyOf([...PARENTS, '/var', '/var/spool', '/var/www'])}/${anyOf(wordsOf(SERVICES))}(?:[/_-]data)?/?$`,
+  `^${anyOf([...PARENTS, '/var', '/var/spool', '/var/www'])}/${anyOf(splitNames(SERVICES))}(?:[/_-]data)?/?$`,
   'i',
 );
 /** Matches `/var` and `/var/lib`, which hold the directories of all services. */
@@ -37,10 +38,6 @@ const ALL_SERVICES = /^\/var(?:\/lib)?\/?$/;
 
 /** A file system has at least this share of its disk's size. The rest is metadata and reserve. */
 const MIN_USABLE_FRACTION = 0.85;
-
-function wordsOf(text: string): readonly string[] {
-  return text.trim().split(/\s+/);
-}
 
 function anyOf(words: readonly string[]): string {
   return `(?:${words.join('|')})`;

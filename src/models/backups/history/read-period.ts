@@ -21,7 +21,7 @@ import { unique } from '../../../util/collections/unique.ts';
 import { clip, during, lengthOf, overlapOf, type Period } from '../../../util/time/period.ts';
 import { DEFAULT_ALLOWED_AGE_S } from '../../../util/time/schedule.ts';
 import { readCreationTimesSince } from '../read-creation-times.ts';
-import { listPossibleClones } from './clones.ts';
+import { listPossibleClones, loggedNewVmid } from './clones.ts';
 import { type BackupHistory, type BackupRun, type GuestRun, lacksWholeLog, ownRunsOf, runsOn } from './history.ts';
 import { findPossibleImport, ownBackupsBeginAt, restoresOf } from './lineage.ts';
 import { tasksOf } from './log-search.ts';
@@ -113,8 +113,7 @@ function spanOf({ start = 0, end = Number.POSITIVE_INFINITY }: Task): Period {
 function tallyGuest(history: BackupHistory, guest: Guest, period: Period, knownCreation = 0): GuestPeriod | undefined {
   const goodTimes = ownRunsOf(history, guest).flatMap((run) => (isGoodBackup(run) ? run.time : []));
   const clones = listPossibleClones(history, guest);
-  const madeBy = (clone: Task): number | undefined => history.records.get(clone.upid)?.cloneVmid;
-  const clonedAt = clones.find((clone) => madeBy(clone) === guest.vmid)?.start;
+  const clonedAt = clones.find((clone) => loggedNewVmid(history, clone) === guest.vmid)?.start;
   const created = Math.max(knownCreation, ownBackupsBeginAt(history, guest, goodTimes), clonedAt ?? 0);
   const life = { from: Math.max(period.from, created), to: period.to };
   if (lengthOf(life) <= 0) return undefined;
@@ -129,7 +128,7 @@ function tallyGuest(history: BackupHistory, guest: Guest, period: Period, knownC
     .map((stay) => ({ ...stay, to: Math.min(stay.to, tasksBeginAt(history, stay.node)) }))
     .filter((stay) => lengthOf(stay) > 0);
   // It may not have existed before a clone whose log names no VMID, as on older releases, or before it was brought here.
-  const unnamedClone = clonedAt === undefined ? clones.find((clone) => madeBy(clone) === undefined) : undefined;
+  const unnamedClone = clonedAt === undefined ? clones.find((clone) => loggedNewVmid(history, clone) === undefined) : undefined;
   const beforeArrival = { from: 0, to: (findPossibleImport(history, guest.vmid) ?? unnamedClone)?.start ?? 0 };
   const blindTimes = [...unlisted, ...tasksOf(unclearRuns.filter(lacksWholeLog)).map(spanOf), beforeArrival];
   const backups = goodTimes.map((time) => ({ from: time, to: time }));
