@@ -15,13 +15,11 @@ import { ownBackupsBeginAt } from './history/lineage.ts';
 import { type LogState, logStateOf } from './history/log-evidence.ts';
 import { copyOfRun } from './history/run-copies.ts';
 import { isOutOfReach, isTargetJudgedByLogs, type JobTarget } from './job-targets.ts';
-import type { CoverageOptions } from './verdict.ts';
+import type { BackupEvidence, CoverageOptions } from './verdict.ts';
 
-interface GuestWithRuns {
-  readonly guest: Guest;
+interface GuestWithRuns extends Pick<BackupEvidence, 'guest' | 'usableCopies'> {
   /** When the guest was created, if known. */
   readonly created: number | undefined;
-  readonly usableCopies: readonly BackupCopy[];
   readonly runs: readonly GuestRun[];
 }
 
