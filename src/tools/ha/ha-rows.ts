@@ -17,7 +17,7 @@ import {
   heartbeatAge,
   silentFor,
 } from '../../pve/ha/read-ha.ts';
-import type { Inventory } from '../../pve/inventory/inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 
 /** Requested HA states in which it is normal for the guest not to be running. */
@@ -35,7 +35,7 @@ export function resourceRow(
   whyStuck?: string,
 ) {
   const guest = inventory?.guests.find((candidate) => candidate.vmid === resource.vmid);
-  const problem = whyStuck ?? resourceProblem(resource, inventory);
+  const problem = whyStuck ?? resourceProblem(resource, guest, inventory);
   const hindrance = outlook?.hindrances.get(resource.vmid);
   const activeRules = (rules ?? []).filter((rule) => ruleStatus(rule) === 'enabled' && rule.resources.includes(resource.sid));
   // After HA groups have been migrated to rules, a resource still refers to its old group, but that setting has no effect.
@@ -79,7 +79,7 @@ export function nodePreference(resource: HaResource, model: Model | undefined): 
 }
 
 /** Describes what is wrong with a resource, or returns undefined if it is fine. */
-function resourceProblem(resource: HaResource, inventory: Inventory | undefined): string | undefined {
+function resourceProblem(resource: HaResource, guest: Guest | undefined, inventory: Inventory | undefined): string | undefined {
   const { state, requested, node } = resource;
   if (state === 'error') return 'in error state: HA ignores it until you set its state to "disabled" and then back to "started"';
   if (state === 'fence') return 'its node is being fenced';
@@ -91,7 +91,6 @@ function resourceProblem(resource: HaResource, inventory: Inventory | undefined)
   if (state === 'ignored' || (requested !== undefined && REQUESTED_DOWN.has(requested))) return undefined;
   if (isMoving(resource)) return undefined;
   // The HA state can differ from the guest's actual state, e.g. if the guest was shut down manually or is still starting.
-  const guest = inventory?.guests.find((candidate) => candidate.vmid === resource.vmid);
   if (state === 'started' && guest !== undefined && !['running', 'unknown'].includes(guest.status))
     return `guest is ${guest.status}`;
   if (state !== 'started' && requested === 'started') return `not started yet (${state})`;
