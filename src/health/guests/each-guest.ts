@@ -6,32 +6,23 @@ import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { FactData } from '../all-facts.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
+import { findingsOn, type ObjectFaults } from '../engine/judge-each.ts';
 
 /** A finding about a guest, without its target. */
 export type GuestFault = Omit<Finding, 'on'>;
 
-/**
- * What a check says about one guest: just the evidence, one fault, several faults, or undefined if there is nothing to
- * report.
- */
-type GuestEvidence = string | GuestFault | readonly GuestFault[] | undefined;
-
 /** Creates the findings for which the callback returns evidence. */
 export function judgeEachGuest(
   details: FactData['details'],
-  judge: (detail: GuestDetail, guest: Guest) => GuestEvidence,
+  judge: (detail: GuestDetail, guest: Guest) => ObjectFaults,
 ): readonly Finding[] {
-  return [...details.values()].flatMap((detail) => {
-    const verdict = judge(detail, detail.guest) ?? [];
-    const faults = typeof verdict === 'string' ? [{ evidence: verdict }] : [verdict].flat();
-    return faults.map((fault) => ({ on: onGuest(detail.guest), ...fault }));
-  });
+  return [...details.values()].flatMap((detail) => findingsOn(onGuest(detail.guest), judge(detail, detail.guest)));
 }
 
 /** Does the same for the guests whose configuration was read. */
 export function judgeEachConfig(
   details: FactData['details'],
-  judge: (config: GuestConfig, guest: Guest) => GuestEvidence,
+  judge: (config: GuestConfig, guest: Guest) => ObjectFaults,
 ): readonly Finding[] {
   return judgeEachGuest(details, ({ config }, guest) => config && judge(config, guest));
 }

@@ -1,6 +1,6 @@
 import { shortList } from '../../answer/units.ts';
 import { CHECK } from '../../findings/check-ids.ts';
-import { type Finding, onNode, onPart, type StateAdvice } from '../../findings/finding.ts';
+import { type Finding, onPart, type StateAdvice } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
 import {
   competingGateways,
@@ -20,6 +20,7 @@ import { derive } from '../../util/collections/derive.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
+import { judgeEachNode } from '../engine/judge-each.ts';
 
 /** The API's list of interfaces is renewed only when the file changes, or a worker of pveproxy ends. */
 const MAY_BE_STALE = 'the API can still show this after a repair';
@@ -38,11 +39,10 @@ export const networkChecks: readonly Check[] = [
     command: 'ssh <node> ip link show',
     needs: ['networks'],
     judge: ({ networks }) =>
-      [...networks].flatMap(([node, network]) =>
+      judgeEachNode(networks, (network) =>
         networkFaults(network)
           .filter(({ kind }) => kind === 'down' || kind === 'missing')
           .map((fault) => ({
-            on: onNode(node),
             fault: fault.iface.name,
             evidence: `${fault.iface.name} ${faultText(fault)}`,
             caveat: MAY_BE_STALE,
@@ -93,10 +93,9 @@ export const networkChecks: readonly Check[] = [
     command: 'ssh <node> ip route show',
     needs: ['networks'],
     judge: ({ networks }) =>
-      [...networks].flatMap(([node, network]) =>
+      judgeEachNode(networks, (network) =>
         [...groupBy(competingGateways(network), ({ gateway }) => (gateway.includes(':') ? 'IPv6' : 'IPv4'))].map(
           ([family, rivals]) => ({
-            on: onNode(node),
             fault: `${family} ${rivals.map(({ name }) => name).join(' ')}`,
             evidence: shortList(rivals.map(({ name, gateway }) => `${gateway} on ${name}`)),
           }),

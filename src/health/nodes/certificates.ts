@@ -7,6 +7,7 @@ import type { Severity } from '../../findings/severity.ts';
 import { type Certificate, isBuiltIn } from '../../pve/maintenance/read-certificates.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
+import { judgeEachNode } from '../engine/judge-each.ts';
 
 // Each margin is a remaining lifetime. A certificate with less left should have been renewed by now.
 
@@ -117,10 +118,10 @@ export const certificateChecks: readonly Check[] = [
     command: 'ssh <node> pvenode cert info',
     needs: ['certificates'],
     judge: ({ certificates }) =>
-      [...certificates].flatMap(([node, list]) =>
+      judgeEachNode(certificates, (list) =>
         list
           .filter(({ rsaBits = STRONG_BITS }) => rsaBits < STRONG_BITS)
-          .map(({ file, key }) => ({ on: onNode(node), evidence: `${file}: ${key}` })),
+          .map(({ file, key }) => ({ evidence: `${file}: ${key}` })),
       ),
   }),
 ];
