@@ -4,16 +4,12 @@
  */
 
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
-import type { CoverageState } from '../../models/backups/verdict.ts';
 import { type Identity, serversMatching } from '../../pbs/api/read-identity.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import type { ExpectedBackups } from '../backup-server/check.ts';
 import { unreadServerCheck } from '../backup-server/unread-server.ts';
 import { defineCheck } from '../engine/define-check.ts';
-import { coverageByVmid, OPTIONAL_COVERAGE_FACTS } from './judged-backups.ts';
-
-/** The states of a guest whose newest backup is too old, or that has none. */
-const LATE_STATES: ReadonlySet<CoverageState> = new Set(['stale', 'no-usable-backup-found']);
+import { coverageByVmid, lacksBackup, OPTIONAL_COVERAGE_FACTS } from './judged-backups.ts';
 
 export const unreadServerClusterCheck = defineCheck({
   ...unreadServerCheck,
@@ -37,9 +33,10 @@ export const unreadServerClusterCheck = defineCheck({
 });
 
 /** Whether a job should have backed the guest up to one of these storages, and hasn't. */
-function isOverdue({ isRecent, state, targets = [] }: GuestCoverage, storages: string[], failedJobs: BackupJob[]): boolean {
+function isOverdue(coverage: GuestCoverage, storages: string[], failedJobs: BackupJob[]): boolean {
+  const { isRecent, targets = [] } = coverage;
   if (isRecent) return false;
   const jobs = targets.filter(({ storage }) => storages.includes(storage)).map(({ job }) => job);
   // While the cluster can't list the storage either, the state isn't late, and only a failed run shows that a backup is missing.
-  return jobs.some((job) => LATE_STATES.has(state) || failedJobs.includes(job));
+  return jobs.some((job) => lacksBackup(coverage) || failedJobs.includes(job));
 }

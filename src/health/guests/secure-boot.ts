@@ -37,9 +37,6 @@ function hasAllNewKeys(efiDisk: string | undefined): boolean {
  * can't be read.
  */
 export function hasSecureBootKeys(config: GuestConfig): boolean {
-  return config.values.get('bios') === 'ovmf' && boolOf(efiDiskOf(config).get('pre-enrolled-keys')) === true;
-}
-
-function efiDiskOf({ values }: GuestConfig): ReadonlyMap<string, string> {
-  return propertiesOf(values.get('efidisk0'), 'file');
+  const efiDisk = propertiesOf(config.values.get('efidisk0'), 'file');
+  return config.values.get('bios') === 'ovmf' && boolOf(efiDisk.get('pre-enrolled-keys')) === true;
 }

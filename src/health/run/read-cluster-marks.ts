@@ -26,26 +26,21 @@ export async function readClusterMarks(
   inventory: Inventory,
   expectedGuests: ReadonlyMap<number, GuestIdentity> = new Map(),
 ): Promise<ClusterFeatures> {
-  const [{ identity, addresses }, guests] = await Promise.all([
-    readIdentityAndAddresses(call, inventory),
+  const [{ identity, members, node, certificateNames }, guests] = await Promise.all([
+    readClusterIdentity(call, inventory),
     readGuestIdentities(call, inventory, expectedGuests),
   ]);
-  return { identity, addresses, guests };
+  // If this node is `pve1.example.com`, the others are taken to be in `.example.com` too.
+  const domains = certificateNames.filter((name) => name.startsWith(`${node}.`)).map((name) => name.slice(name.indexOf('.')));
+  const hostNames = inventory.nodes.flatMap((other) => ['', ...domains].map((domain) => other.node + domain));
+  const addresses = [...certificateNames, ...hostNames, ...members.flatMap(({ ip }) => ip ?? [])];
+  return { identity, addresses: new Set(addresses.map((address) => address.toLowerCase())), guests };
 }
 
 /** Returns the beginning of the fingerprint of the cluster's certificate authority. */
 export async function readAuthority(call: Call): Promise<string | undefined> {
   const { identity } = await readClusterIdentity(call, await readInventory(call));
   return identity.ca;
-}
-
-async function readIdentityAndAddresses(call: Call, inventory: Inventory): Promise<Omit<ClusterFeatures, 'guests'>> {
-  const { identity, members, node, certificateNames } = await readClusterIdentity(call, inventory);
-  // If this node is `pve1.example.com`, the others are taken to be in `.example.com` too.
-  const domains = certificateNames.filter((name) => name.startsWith(`${node}.`)).map((name) => name.slice(name.indexOf('.')));
-  const hostNames = inventory.nodes.flatMap((other) => ['', ...domains].map((domain) => other.node + domain));
-  const addresses = [...certificateNames, ...hostNames, ...members.flatMap(({ ip }) => ip ?? [])];
-  return { identity, addresses: new Set(addresses.map((address) => address.toLowerCase())) };
 }
 
 /**

@@ -11,10 +11,10 @@
 import { compareNatural } from '../../answer/sort-key.ts';
 import { omissionGaps } from '../../api/make-gaps.ts';
 import { clausesOf, coverageOf, type Gaps, type Hidden, mergeGaps, type ReadProblem } from '../../api/reading.ts';
-import { privilegesText, type Requirement, requirementText } from '../../api/requirement.ts';
+import { privilegesText, requirementText } from '../../api/requirement.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import { unique } from '../../util/collections/unique.ts';
+import { unique, uniqueBy } from '../../util/collections/unique.ts';
 import { type CheckGap, cannotBeHad, errorKindOf } from '../engine/missing-data.ts';
 import { missingDataNames } from './data-names.ts';
 import { idRanges } from './id-ranges.ts';
@@ -69,7 +69,8 @@ function groupByPrivileges(
   const gapsPerPrivileges = [...groupBy(gapsPerKindOfData, privilegesKey).values()].map((group) => group.flat());
   return gapsPerPrivileges.flatMap((gaps) => {
     const what = label(gaps);
-    return distinctRequirements(gaps).map((requirement) => ({ ...requirement, what }));
+    const requirements = gaps.map(({ missingPrivilege }) => missingPrivilege);
+    return uniqueBy(requirements, requirementText).map((requirement) => ({ ...requirement, what }));
   });
 }
 
@@ -79,12 +80,6 @@ type DeniedGap = Extract<CheckGap, { cause: 'denied' }>;
 function privilegesKey(gaps: readonly DeniedGap[]): string {
   const privileges = unique(gaps.map(({ missingPrivilege }) => privilegesText(missingPrivilege)));
   return privileges.toSorted().join();
-}
-
-/** Returns each missing combination of privilege and path once. */
-function distinctRequirements(gaps: readonly DeniedGap[]): readonly Requirement[] {
-  const byRequirement = groupBy(gaps, ({ missingPrivilege }) => requirementText(missingPrivilege));
-  return [...byRequirement.values()].map(([first]) => first.missingPrivilege);
 }
 
 /**
