@@ -27,6 +27,7 @@ import type { Setup } from './subject-setup.ts';
 import { symptomOf } from './symptoms.ts';
 
 export interface Screening extends HealthVerdict {
+  /** Where the causes of the subject's problems may lie, such as `clock` or `infrastructure`. */
   readonly symptoms: readonly SuspectedCause[];
   /** The facts that weren't read, but that another symptom would have called for. */
   readonly spared: readonly FactName[];

@@ -12,16 +12,14 @@ import { type CephMap, type CephPlace, cephPlaceOf, holdsData } from '../../pve/
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { type Stoppages, storagesOnOwnCeph, storagesOnPools, withOwnMonitors } from '../storage/ceph-storages.ts';
-import { predictPoolStall } from './ceph-pool-loss.ts';
+import { type PoolStall, predictPoolStall } from './ceph-pool-loss.ts';
 
 type CephStorage = Pick<StorageDefinition, 'storage'> & Partial<StorageDefinition>;
 /** Its `ceph` says where it keeps its data: in an RBD pool, or in a CephFS file system. */
 type StorageOnCeph = CephStorage & { readonly ceph: CephPlace };
 
 /** Ceph would stop serving I/O on these storages, or might. */
-export interface CephStall {
-  readonly isCertain: boolean;
-  readonly why: string;
+export interface CephStall extends PoolStall {
   readonly storages: readonly string[];
 }
 

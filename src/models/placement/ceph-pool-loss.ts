@@ -12,7 +12,7 @@ import { byDomain, type CephMap, holdsData, osdsUnder } from '../../pve/ceph-map
 import { affectedCephParts } from '../../pve/ceph-map/check-parts.ts';
 import type { CephOsd, CephPool } from '../../pve/ceph-map/parse-ceph.ts';
 
-interface PoolStall {
+export interface PoolStall {
   /** False if the pool only may stall. */
   readonly isCertain: boolean;
   readonly why: string;

@@ -3,7 +3,7 @@
 import { shortList } from '../../answer/units.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { mayHideAddress } from '../storage-map/read-guest-addresses.ts';
-import { type GuestUse, guestsOnStorages, isOnNode } from '../storage-map/storage-map.ts';
+import { isOnNode } from '../storage-map/storage-map.ts';
 import { type ServedStorage, storagesWithUnknownServer } from '../storage-map/storage-servers.ts';
 import { configuredGuests, type Model, otherHosts, storageMapOf } from './model.ts';
 
@@ -22,14 +22,6 @@ export function possibleUsers(model: Model, node: string, lostStorages: readonly
   );
   const hosts = otherHosts(model, node).filter((host) => mounted.some((definition) => isOnNode(definition, host.node)));
   return hosts.flatMap(({ guests }) => guests).sort((a, b) => a.vmid - b.vmid);
-}
-
-export function usersAmong(model: Model, guests: readonly Guest[], lostStorages: readonly ServedStorage[]): readonly GuestUse[] {
-  const map = { configs: configuredGuests(model, guests), definitions: model.facts.storages ?? [] };
-  return guestsOnStorages(
-    map,
-    lostStorages.map(({ storage }) => storage),
-  );
 }
 
 /**

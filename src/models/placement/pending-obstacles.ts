@@ -9,7 +9,7 @@ import type { Host } from './model.ts';
 import { mergeObstacles } from './pending-changes.ts';
 import type { MoveVerdicts, Obstacle, Topic } from './verdict.ts';
 
-interface GuestObstacles {
+export interface GuestObstacles {
   /** Those that hold for every target. */
   readonly obstaclesOnEveryTarget: readonly Obstacle[];
   /** The further ones on one node. */

@@ -21,7 +21,7 @@ import { type Guest, onlineNodes } from '../../pve/inventory/inventory.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { type MachinePin, machinePinOf, mayBeDropped, mayBeTooNew, mayLagBehind, mayOfferMore } from './machine-needs.ts';
 import { configuredGuests, type MachineFacts, type PlacementFacts } from './model.ts';
-import { applyPending } from './pending-changes.ts';
+import { nowAndPending } from './pending-changes.ts';
 
 /** Whether the nodes' releases must be known to judge the guests' machine versions. */
 export function machinesNeedReleases(facts: PlacementFacts, guests: readonly Guest[], moving: readonly Guest[]): boolean {
@@ -90,8 +90,7 @@ async function readRunningVersions(call: Call, vms: readonly Guest[]): Promise<R
 
 /** The versions that the pinned VMs start with, now or with their pending changes. */
 function listPinnedVersions(facts: PlacementFacts, guests: readonly Guest[]): readonly MachinePin[] {
-  const nowAndPending = configuredGuests({ facts }, guests).flatMap((current) => [current, applyPending(current, facts.pending)]);
-  return nowAndPending.flatMap(({ config }) => machinePinOf(config) ?? []);
+  return nowAndPending(facts, guests).flatMap(({ config }) => machinePinOf(config) ?? []);
 }
 
 /** The running VMs whose configuration doesn't name the version that they run with. */

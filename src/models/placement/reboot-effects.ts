@@ -5,10 +5,10 @@ import type { ReversedJob } from '../../pve/ha/replication-status.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import type { WriteStop } from '../storage/write-stop.ts';
+import { guestsOnStorages } from '../storage-map/storage-map.ts';
 import type { ServedStorage } from '../storage-map/storage-servers.ts';
 import { isEssentialDiskOrBindMount } from './guest-dependencies.ts';
-import { usersAmong } from './lost-storages.ts';
-import type { Model } from './model.ts';
+import { configuredGuests, type Model } from './model.ts';
 import type { ClusterWithoutNode } from './move-options.ts';
 import type { BootFinding } from './next-boot.ts';
 import type { ShutdownPolicy } from './reboot-actions.ts';
@@ -61,6 +61,7 @@ export function guestsWithDisksOn(
   guests: readonly Guest[],
   lostStorages: readonly ServedStorage[],
 ): readonly Guest[] {
-  const uses = usersAmong(model, guests, lostStorages);
+  const names = lostStorages.map(({ storage }) => storage);
+  const uses = guestsOnStorages({ configs: configuredGuests(model, guests), definitions: model.facts.storages ?? [] }, names);
   return uses.filter(({ disks }) => disks.some(isEssentialDiskOrBindMount)).map(({ guest }) => guest);
 }

@@ -56,8 +56,8 @@ export const SETTING_RULES: readonly Rule<ParsedGuest>[] = [
   { topic: 'mapped devices', when: offlineOnlyMappedDevices, liveMigration: 'no' },
   { topic: 'encrypted memory', when: encryptedMemory, liveMigration: 'no' },
   { topic: 'display', when: virglDisplay, liveMigration: 'no' },
-  { topic: 'clipboard', when: clipboardOnOldMachine, liveMigration: 'no' },
-  { topic: 'clipboard', when: clipboardOnUnknownMachine, liveMigration: 'unknown' },
+  { topic: 'clipboard', when: clipboardMigrates('no'), liveMigration: 'no' },
+  { topic: 'clipboard', when: clipboardMigrates('unknown'), liveMigration: 'unknown' },
 
   // What may depend on the node, in ways that aren't checked.
   { topic: 'args', when: rawQemuArguments, anyMove: 'unknown' },
@@ -144,16 +144,12 @@ function offlineOnlyMappedDevices(parsed: ParsedGuest): string | undefined {
 
 const CLIPBOARD_REASON = 'the VNC clipboard needs machine version 10.1 for live migration';
 
-function clipboardOnOldMachine(parsed: ParsedGuest): string | undefined {
-  return hasVncClipboard(parsed) && canMigrateClipboard(parsed) === 'no' ? CLIPBOARD_REASON : undefined;
-}
-
-function clipboardOnUnknownMachine(parsed: ParsedGuest): string | undefined {
-  return hasVncClipboard(parsed) && canMigrateClipboard(parsed) === 'unknown' ? CLIPBOARD_REASON : undefined;
-}
-
-function hasVncClipboard({ config }: ParsedGuest): boolean {
-  return propertiesOf(config.values.get('vga'), 'type').get('clipboard') === 'vnc';
+/** Builds a `when` that applies if a VM has the VNC clipboard, and this is the verdict on migrating it. */
+function clipboardMigrates(verdict: 'no' | 'unknown'): RuleTest<ParsedGuest> {
+  return (parsed) => {
+    const hasVncClipboard = propertiesOf(parsed.config.values.get('vga'), 'type').get('clipboard') === 'vnc';
+    return hasVncClipboard && canMigrateClipboard(parsed) === verdict ? CLIPBOARD_REASON : undefined;
+  };
 }
 
 /** The VNC clipboard migrates from QEMU's machine version 10.1 on. */
