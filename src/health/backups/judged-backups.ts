@@ -9,7 +9,8 @@ import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import { type BackupJob, backupJobTitle } from '../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { DAY } from '../../util/time/durations.ts';
-import type { FactData, HealthFacts } from '../all-facts.ts';
+import type { HealthFacts } from '../all-facts.ts';
+import type { CheckData } from '../engine/define-check.ts';
 
 /** The facts that coverage is computed from, as a check declares them. */
 export const COVERAGE_FACTS = { needs: ['jobs', 'guests', 'nodes', 'backups', 'definitions'], uses: ['allStorages'] } as const;
@@ -17,9 +18,7 @@ export const COVERAGE_FACTS = { needs: ['jobs', 'guests', 'nodes', 'backups', 'd
 /** The same facts, for a check that can do without them. */
 export const OPTIONAL_COVERAGE_FACTS = [...COVERAGE_FACTS.needs, ...COVERAGE_FACTS.uses] as const;
 
-type CoverageFacts = Pick<FactData, (typeof COVERAGE_FACTS.needs)[number]> & {
-  readonly allStorages: FactData['allStorages'] | undefined;
-};
+type CoverageFacts = CheckData<(typeof COVERAGE_FACTS.needs)[number], 'allStorages'>;
 
 /**
  * The last coverage computed, keyed by the `backups` fact's object. It is reused while all other inputs are identical too:
@@ -42,7 +41,7 @@ export function coverageOfGuests(facts: CoverageFacts, context: CheckContext): r
 
 /** Returns each guest's coverage, or an empty map if a required fact is missing. */
 export function coverageByVmid(
-  facts: { readonly [K in keyof CoverageFacts]: FactData[K] | undefined },
+  facts: CheckData<never, keyof CoverageFacts>,
   context: CheckContext,
 ): ReadonlyMap<number, GuestCoverage> {
   const { backups, jobs, guests, nodes, definitions, allStorages } = facts;

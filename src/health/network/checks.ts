@@ -18,8 +18,7 @@ import type { NodeInterface, NodeNetwork } from '../../pve/nodes/read-node-netwo
 import { findVnet } from '../../pve/sdn/vnets.ts';
 import { derive } from '../../util/collections/derive.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import type { FactData } from '../all-facts.ts';
-import { type Check, defineCheck } from '../engine/define-check.ts';
+import { type Check, type CheckData, defineCheck } from '../engine/define-check.ts';
 import { judgeEachNode } from '../engine/judge-each.ts';
 
 /** The API's list of interfaces is renewed only when the file changes, or a worker of pveproxy ends. */
@@ -104,11 +103,7 @@ export const networkChecks: readonly Check[] = [
   }),
 ];
 
-interface NicFacts extends Pick<FactData, 'networks'> {
-  readonly details: FactData['details'] | undefined;
-  readonly allGuests: FactData['allGuests'] | undefined;
-  readonly sdn: FactData['sdn'] | undefined;
-}
+type NicFacts = CheckData<'networks', 'details' | 'allGuests' | 'sdn'>;
 
 /** What depends on a bond or a bridge. */
 interface InterfaceUse {

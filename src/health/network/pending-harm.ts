@@ -16,10 +16,10 @@ import { type GuestNic, holdsVlan } from '../../pve/guests/guest-nics.ts';
 import type { NodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { findVnet } from '../../pve/sdn/vnets.ts';
 import { unique } from '../../util/collections/unique.ts';
-import type { FactData } from '../all-facts.ts';
+import type { CheckData } from '../engine/define-check.ts';
 import { usageOf } from '../guests/guest-intent.ts';
 
-export type HarmFacts = { readonly [K in 'details' | 'allGuests' | 'sdn' | 'membership']: FactData[K] | undefined };
+export type HarmFacts = CheckData<never, 'details' | 'allGuests' | 'sdn' | 'membership'>;
 
 export interface Harm {
   /** Completes "they …", e.g. `leave vmbr1 without a port, which cuts off 100`. */

@@ -5,7 +5,7 @@ import { guestsReplicatedTo, isCopiedByReplication } from '../../models/placemen
 import { describeLoad } from '../../models/storage-map/map-text.ts';
 import { type GuestUse, guestsOnStorages, type Load } from '../../models/storage-map/storage-map.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
-import type { FactData } from '../all-facts.ts';
+import type { CheckData } from '../engine/define-check.ts';
 
 export interface StorageUsers {
   readonly known: readonly GuestUse[];
@@ -13,10 +13,7 @@ export interface StorageUsers {
   readonly isWhole: boolean;
 }
 
-export interface UserFacts {
-  readonly storageMap: FactData['storageMap'] | undefined;
-  readonly allGuests: FactData['allGuests'] | undefined;
-}
+export type UserFacts = CheckData<never, 'storageMap' | 'allGuests'>;
 
 /** The guests on these nodes that use a storage. */
 export function usersOf(storage: string, nodes: readonly string[], { storageMap, allGuests }: UserFacts): StorageUsers {
@@ -34,10 +31,7 @@ export interface Replicas extends StorageUsers {
   readonly vmids: readonly number[];
 }
 
-interface ReplicaFacts extends Pick<UserFacts, 'storageMap'> {
-  readonly replicationJobs: FactData['replicationJobs'] | undefined;
-  readonly replicaConfigs: FactData['replicaConfigs'] | undefined;
-}
+type ReplicaFacts = CheckData<never, 'storageMap' | 'replicationJobs' | 'replicaConfigs'>;
 
 export function replicasOn({ storage, plugin, nodes: [node = ''] }: Storage, facts: ReplicaFacts): Replicas {
   const { storageMap, replicationJobs, replicaConfigs = [] } = facts;

@@ -6,7 +6,7 @@ import { newestTaskFirst, type Task, taskVmid } from '../../pve/tasks/read-tasks
 import type { Streak } from '../../pve/tasks/streaks.ts';
 import { type Action, isHaRequest, isTaskType } from '../../pve/tasks/task-types.ts';
 import { MINUTE } from '../../util/time/durations.ts';
-import type { FactData } from '../all-facts.ts';
+import type { CheckData } from '../engine/define-check.ts';
 
 /** Tasks that bring a guest into a state, with that state. */
 const INTENDED_STATES: readonly { readonly actions: readonly Action[]; readonly state: string }[] = [
@@ -20,13 +20,8 @@ const INTERRUPTED = /interrupted by signal|received interrupt/;
 /** A node that shuts down ends its tasks within this time of stopping its guests. */
 const SHUTDOWN_S = 5 * MINUTE;
 
-export interface Aftermath {
-  /** The same as `guests`, but only set if none is hidden from the token. */
-  readonly allGuests: FactData['allGuests'] | undefined;
-  readonly guests: FactData['guests'] | undefined;
-  readonly latestTasks: FactData['latestTasks'] | undefined;
-  readonly lastRuns: FactData['lastRuns'] | undefined;
-}
+/** `allGuests` is the same as `guests`, but only set if none is hidden from the token. */
+export type Aftermath = CheckData<never, 'allGuests' | 'guests' | 'latestTasks' | 'lastRuns'>;
 
 /** Says why a failure needs no action any more, e.g. `succeeded later`. Undefined if it may still need some. */
 export function whyNoActionNeeded(
