@@ -2,7 +2,7 @@ import { formatDuration, isoTime } from '../../answer/units.ts';
 import { isBeforeRenewal } from '../../findings/certificate-renewal.ts';
 import type { CheckContext } from '../../findings/check.ts';
 import { CHECK } from '../../findings/check-ids.ts';
-import { type Advice, type Change, CLUSTER, type Finding, onNode } from '../../findings/finding.ts';
+import { type Advice, type Change, CLUSTER, type Finding } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
 import { type Certificate, isBuiltIn } from '../../pve/maintenance/read-certificates.ts';
 import { DAY } from '../../util/time/durations.ts';
@@ -51,16 +51,14 @@ export const certificateChecks: readonly Check[] = [
     uses: ['usesAcme'],
     thresholds: ['certificate-warning', 'certificate-critical'],
     judge: ({ certificates, usesAcme }, context) =>
-      [...certificates].flatMap(([node, list]) =>
+      judgeEachNode(certificates, (list, node) =>
         list
           .filter(({ use }) => use === 'web')
           .flatMap((certificate) => {
             const hasAcme = usesAcme?.get(node);
             if (hasAcme && awaitsAcme(certificate, context.now)) return [];
-            return expiryFindings(node, certificate, context).map((finding) => ({
-              ...finding,
-              ...renewalAdvice(certificate, hasAcme),
-            }));
+            const fault = expiryFault(certificate, context);
+            return fault === undefined ? [] : { ...fault, ...renewalAdvice(certificate, hasAcme) };
           }),
       ),
   }),
@@ -79,9 +77,9 @@ export const certificateChecks: readonly Check[] = [
     needs: ['certificates'],
     thresholds: ['certificate-critical'],
     judge: ({ certificates }, context) =>
-      [...certificates].flatMap(([node, list]) =>
+      judgeEachNode(certificates, (list) =>
         list
-          .flatMap((certificate) => (certificate.use === 'node' ? expiryFindings(node, certificate, context) : []))
+          .flatMap((certificate) => (certificate.use === 'node' ? (expiryFault(certificate, context) ?? []) : []))
           // This certificate is reported only from the critical threshold on, and even then as a warning.
           .filter((finding) => finding.severity === 'critical')
           .map((finding) => ({ ...finding, severity: 'warning' as const })),
@@ -131,23 +129,20 @@ function awaitsAcme({ notBefore = 0, notAfter = 0 }: Certificate, now: number): 
   return notAfter - now > Math.min(ACME_RENEWAL_MARGIN_S, (notAfter - notBefore) * ACME_RENEWAL_MARGIN_SHARE);
 }
 
-function expiryFindings(node: string, certificate: Certificate, context: CheckContext): readonly Finding[] {
+function expiryFault(certificate: Certificate, context: CheckContext): Omit<Finding, 'on'> | undefined {
   const { file, notAfter } = certificate;
-  if (notAfter === undefined) return [];
+  if (notAfter === undefined) return undefined;
   const secondsLeft = notAfter - context.now;
-  if (secondsLeft > context.threshold('certificate-warning') * DAY) return [];
-  if (isBuiltIn(certificate) && secondsLeft > BUILT_IN_RENEWAL_MARGIN_S) return [];
+  if (secondsLeft > context.threshold('certificate-warning') * DAY) return undefined;
+  if (isBuiltIn(certificate) && secondsLeft > BUILT_IN_RENEWAL_MARGIN_S) return undefined;
   const evidence = `${file} ${expiryText(notAfter, context)}`;
   const expired = `${certificate.use === 'web' ? 'Web interface and API' : 'Built-in node'} certificate has expired`;
-  return [
-    {
-      on: onNode(node),
-      fault: file,
-      happened: secondsLeft < 0 ? expired : undefined,
-      severity: severityOf(certificate, secondsLeft, context),
-      evidence,
-    },
-  ];
+  return {
+    fault: file,
+    happened: secondsLeft < 0 ? expired : undefined,
+    severity: severityOf(certificate, secondsLeft, context),
+    evidence,
+  };
 }
 
 function severityOf(certificate: Certificate, secondsLeft: number, context: CheckContext): Severity {
