@@ -39,16 +39,13 @@ export interface FinishedRun {
   readonly checkGaps: readonly CheckGap[];
 }
 
-export type ReportEvidence = Pick<
-  RunResults,
-  'factValues' | 'protections' | 'watches' | 'hiddenOptionalData' | 'logged' | 'blindSpots' | 'resets'
-> & {
-  /** What was seen besides the findings, such as the numbers of backups. */
-  readonly objectsSeen: InSight;
+export interface ReportEvidence
+  extends InSight,
+    Pick<RunResults, 'factValues' | 'protections' | 'watches' | 'hiddenOptionalData' | 'logged' | 'blindSpots' | 'resets'> {
   readonly gaps: SortedGaps;
   /** The failed reads of optional data, which leave a finding's name or severity in doubt. */
   readonly optionalDataGaps: readonly CheckGap[];
-};
+}
 
 export function collectReportEvidence(finishedRun: FinishedRun): ReportEvidence {
   const { checks, facts, guests, cluster, options, judgement, silenced, checkGaps } = finishedRun;
@@ -61,7 +58,7 @@ export function collectReportEvidence(finishedRun: FinishedRun): ReportEvidence 
     gaps: separateExplainedGaps(checkGaps, [...findings, ...silenced], acceptedSpots, isOtherClustersPlace),
     blindSpots: spots.flatMap((spot) => currentBlindSpotsOf({ ...spot, cluster }, options)),
     resets: counterResetsOf(facts, context.now), // Of ZFS's error counters
-    objectsSeen: inSightOf(facts, guests),
+    ...inSightOf(facts, guests), // The numbers of backups, the disks with a SMART status, the stopped guests and the like
     factValues: collectFactValues(checksRun, { facts, guests }, context), // Which objects were measured
     protections: collectProtections(checksRun, facts, context), // Which firewalls, jobs and the like are off
     watches: [...(facts.journal.data ?? [])].map(([node, logged]) => watchOf(node, logged)),
