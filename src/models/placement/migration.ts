@@ -1,5 +1,6 @@
 /** Whether one guest can move, and where to. */
 
+import { least } from 'd3-array';
 import { shortList, totalSize } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
@@ -86,11 +87,7 @@ export function judgeMigration(model: Model, guest: Guest): Migration {
         MOVE_VERDICT_RANK[a.offline] - MOVE_VERDICT_RANK[b.offline] ||
         freeMemoryOf(b) - freeMemoryOf(a),
     );
-  const bestVerdict = (way: Way) =>
-    targets.reduce<MoveVerdict>(
-      (best, target) => (MOVE_VERDICT_RANK[target[way]] < MOVE_VERDICT_RANK[best] ? target[way] : best),
-      'no',
-    );
+  const bestVerdict = (way: Way): MoveVerdict => least(targets, (target) => MOVE_VERDICT_RANK[target[way]])?.[way] ?? 'no';
   const effectRank = (obstacle: Obstacle) => EFFECTS.indexOf(effectOf(obstacle));
   const ifNodeFails = predictRecovery(options);
   return {

@@ -4,12 +4,10 @@ import { lengthOf, type Period, periodOf } from '../../../util/time/period.ts';
 import { averagesOf, cutAt, type Sample } from './samples.ts';
 
 /** A steady rise, such as that of a leak. If it fell back and rose again, its period covers all the rises. */
-export interface Climb extends Period {
+export interface Climb extends Rise {
   readonly kind: 'climb';
-  /** The highest rise, and the levels at which it began and ended. */
+  /** The highest rise, which began at the level `low` and ended at `top`. */
   readonly highest: Period;
-  readonly low: number;
-  readonly top: number;
   /** The times at which it fell back. */
   readonly resets: readonly Period[];
 }
