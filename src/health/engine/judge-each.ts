@@ -18,3 +18,8 @@ export function findingsOn(on: FindingTarget, verdict: ObjectFaults = []): reado
 export function judgeEachNode<T>(byNode: PerNode<T>, judge: (data: T, node: string) => ObjectFaults): readonly Finding[] {
   return [...byNode].flatMap(([node, data]) => findingsOn(onNode(node), judge(data, node)));
 }
+
+/** Lists the parts of all nodes, such as their disks or pools, each with its node. */
+export function listParts<T>(byNode: PerNode<readonly T[]> | undefined): readonly (readonly [node: string, part: T])[] {
+  return [...(byNode ?? [])].flatMap(([node, parts]) => parts.map((part) => [node, part] as const));
+}
