@@ -5,7 +5,7 @@
  * is marked `spared`, and can be tried again once the other reads are done.
  */
 
-import { fanOut } from '../../api/fan-out.ts';
+import { eachGuest } from '../../api/fan-out.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { type FactDefinition, withSources } from './define-fact.ts';
@@ -25,8 +25,7 @@ export function guestsWithSkippedAgent(details: Details): readonly Guest[] {
 export async function retrySkippedAgents(call: Call, reader: GuestReader, page: ScannedPage): Promise<boolean> {
   const guests = guestsWithSkippedAgent(reader.details);
   const agentFacts = reader.facts.filter(queriesAgent);
-  const placeOf = ({ node, vmid }: Guest) => ({ node, vmid });
-  const { gaps } = await fanOut(call, guests, placeOf, (guest) => reader.readAgain(guest, agentFacts));
+  const { gaps } = await eachGuest(call, guests, (_call, guest) => reader.readAgain(guest, agentFacts));
   page.guestFailures.push(...gaps.problems);
   return guests.length > 0;
 }
