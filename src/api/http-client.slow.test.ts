@@ -59,7 +59,11 @@ test.each([
   // The test moves the clock, runs the short timers, and says when a socket has connected.
   let now = 0;
   const [shortTimers, sockets, connectListeners] = [[], [], []];
-  const after = (delay, run, options) => (delay < 100 ? shortTimers.push(run) : systemClock.after(delay, run, options));
+  function after(delay, run, options) {
+    if (delay >= 100) return systemClock.after(delay, run, options);
+    shortTimers.push(run);
+    return () => undefined;
+  }
   const connect = Agent.prototype.createConnection;
   const spy = vi.spyOn(Agent.prototype, 'createConnection').mockImplementation(function (...args) {
     const socket = connect.apply(this, args);

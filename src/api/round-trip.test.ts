@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { measureRoundTrip } from './round-trip.ts';
 
 /** Each connection lists its attempts, of which only the last succeeds. During `busy`, this process runs no timers. */
@@ -8,6 +8,7 @@ async function after(connections: { ms: number; busy?: number }[][]) {
   let timer: { at: number; run(): void } | undefined;
   const setTimer = (ms: number, run: () => void) => {
     timer = { at: now + ms, run };
+    return () => undefined;
   };
   const roundTrip = measureRoundTrip({ elapsed: () => now, after: setTimer });
   async function wait(ms: number) {
@@ -54,4 +55,30 @@ test.each([
   ['a reply on a LAN, between slow connects', [[{ ms: 100 }], [LAN], [{ ms: 100 }]], 20, false],
 ])('%s', async (_, connections, replyMs, isMostlyOnWire) => {
   expect((await after(connections)).isMostOf(replyMs)).toBe(isMostlyOnWire);
+});
+
+const nextTurn = () => new Promise(setImmediate);
+
+test.each(['connect', 'close'])('no timer is left after the event %s, or keeps a command running', async (event) => {
+  const cancel = vi.fn();
+  const setTimer = vi.fn(() => cancel);
+  const socket = new EventEmitter();
+  measureRoundTrip({ elapsed: () => 0, after: setTimer }).watch(socket);
+  await nextTurn();
+  setTimer.mock.calls[0][1]();
+  socket.emit(event);
+  await nextTurn();
+  expect(setTimer).toHaveBeenCalledExactlyOnceWith(1, expect.any(Function), { inBackground: true });
+  expect(cancel).toHaveBeenCalled();
+});
+
+test("work that follows a look doesn't count as waiting", async () => {
+  let now = 0;
+  const socket = new EventEmitter();
+  const roundTrip = measureRoundTrip({ elapsed: () => now, after: () => () => undefined });
+  roundTrip.watch(socket);
+  now += 40;
+  await nextTurn();
+  socket.emit('connect');
+  expect(roundTrip.isMostOf(5)).toBe(false);
 });

@@ -29,6 +29,7 @@ export function measureRoundTrip(clock: Pick<Clock, 'elapsed' | 'after'>): Round
 
   function watch(socket: EventEmitter): void {
     let isWaiting = true;
+    let cancelTimer: (() => void) | undefined;
     // A name can have several addresses. The time spent on one that doesn't answer, often its IPv6 address, isn't distance.
     let attemptedAt = clock.elapsed();
     let seenWaitingAt = attemptedAt;
@@ -37,13 +38,17 @@ export function measureRoundTrip(clock: Pick<Clock, 'elapsed' | 'after'>): Round
     function noteIfWaiting(at: number): void {
       if (!isWaiting) return;
       seenWaitingAt = at;
-      clock.after(Math.max(1, (at - attemptedAt) * PRECISION), look, { inBackground: true });
+      cancelTimer = clock.after(Math.max(1, (at - attemptedAt) * PRECISION), look, { inBackground: true });
+    }
+    function stop(): void {
+      isWaiting = false;
+      cancelTimer?.();
     }
     look();
     socket.on('connectionAttempt', () => (attemptedAt = clock.elapsed()));
-    socket.once('close', () => (isWaiting = false));
+    socket.once('close', stop);
     socket.once('connect', () => {
-      isWaiting = false;
+      stop();
       quickestConnectMs = Math.min(quickestConnectMs, clock.elapsed() - attemptedAt);
       longestSeenWaitMs = Math.max(longestSeenWaitMs, seenWaitingAt - attemptedAt);
     });

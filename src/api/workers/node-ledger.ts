@@ -65,7 +65,8 @@ export function createNodeLedger(
     if (request.detail['node'] !== node) return false;
     if (files().isOfServer(request)) return true;
     const [knownBoot, recordedBoot] = [bootTimes.get(node), numberOf(request.detail['bootedAt'])];
-    // A bounded request can be sent before its node's boot time is read. It soon ends, so a namesake's costs only a short wait.
+    // A bounded request can be sent before its node's boot time is read, and then counts for every node of that name.
+    // Limit: two clusters' namesakes thus share their slots for such requests, until a boot time has been read.
     if (recordedBoot === undefined) return isBounded(request);
     return knownBoot !== undefined && Math.abs(knownBoot - recordedBoot) <= SAME_BOOT_MS;
   }
