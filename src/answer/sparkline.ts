@@ -48,7 +48,6 @@ export interface Digest {
   /** 95th percentile of the known values (nearest-rank method). */
   readonly p95?: number;
   readonly max?: number;
-
   readonly last?: number;
   /** Slope of the least-squares fit, per step of the series; needs two known values. */
   readonly trend?: number;
@@ -62,7 +61,6 @@ export function digest(values: Series): Digest {
   });
   const count = points.length;
   const gaps = values.length - count;
-
   const last = points[count - 1]?.value;
   if (last === undefined) return { count, gaps };
   const sorted = points.map((point) => point.value).sort((a, b) => a - b);

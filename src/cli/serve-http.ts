@@ -18,7 +18,6 @@ export async function runHttp(settings: Settings, flags: HttpFlags, printLine: (
     bearer: 'bearer tokens',
     proxy: 'callers identified by a proxy',
   };
-
   printLine(
     `serving MCP at ${server.url}, ${counted(settings.clusters.size, 'cluster')}; ${authDescriptions[options.auth.kind]}`,
   );

@@ -51,7 +51,11 @@ export function isIsoImage({ volume }: GuestDisk): boolean {
 
 /** Parses all volumes in a configuration. The root file system and disks come first, unused volumes last. */
 export function parseDisks(config: ReadonlyMap<string, string>, type: GuestType): readonly GuestDisk[] {
-  const disks = [...config].filter(([key]) => isDiskKey(key, type)).flatMap(([key, value]) => parseDisk(key, value, type) ?? []);
+  const disks: GuestDisk[] = [];
+  for (const [key, value] of config) {
+    const disk = isDiskKey(key, type) ? parseDisk(key, value, type) : undefined;
+    if (disk !== undefined) disks.push(disk);
+  }
   return disks.sort((a, b) => RANKS[a.kind] - RANKS[b.kind] || compareKeys(a.key, b.key));
 }
 

@@ -37,6 +37,12 @@ test('finds a renamed backup even though guest privileges cannot reveal it', asy
   expect(asked).toEqual(['content', 'prunebackups']);
 });
 
+test("a renamed backup's type and protection come from the dry run", async () => {
+  const { call } = callWith(SPACE, [{ volid: RENAMED, type: 'lxc', mark: 'protected' }]);
+  const { data } = await readStorageBackups(call, place);
+  expect(data.find(({ volid }) => volid === RENAMED)).toMatchObject({ type: 'lxc', protected: true });
+});
+
 test('if the dry run returns nothing, renamed backups may be missing', async () => {
   const { call } = callWith(SPACE, null);
   const { data, coverage, problems } = summed(await readStorageBackups(call, { ...place, plugin: 'nfs' }));

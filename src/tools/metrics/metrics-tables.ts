@@ -168,6 +168,7 @@ export function resolutionText({ resolutions }: Grid): string {
 type WarnAt = (series: SeriesSpec) => number | undefined;
 
 export function statisticsSections(digests: readonly SeriesDigest[], warnAt: WarnAt) {
+  // Each of the four tables shows only its own columns, so `cpus` appears only for the load.
   const toRow = (digest: SeriesDigest) => ({
     ...digest,
     series: digest.series.name,

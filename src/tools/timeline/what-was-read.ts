@@ -8,7 +8,6 @@ export const whatWasReadOutput = {
   period: record({
     from: extra(time()),
     to: extra(time()),
-
     notes: extra(list()),
     title: extra(text('what happened, in a sentence')),
   }),
@@ -19,7 +18,6 @@ export function whatWasRead(
   { digests, hosts }: TimelineSources,
   inventory: Inventory,
   query: TimelineQuery,
-
   words: { readonly title: string; readonly notes: readonly string[] },
 ) {
   const onlyNode = query.node ?? query.guest?.node;
@@ -29,6 +27,5 @@ export function whatWasRead(
     if (digest === undefined) return { node, journal: status === 'offline' ? 'offline' : 'unread' };
     return { node, journal: digest.isWhole && digest.from <= query.from ? 'read' : 'partly', journal_from: digest.from };
   });
-
   return { period: { from: query.from, to: query.to, ...words }, nodes };
 }
