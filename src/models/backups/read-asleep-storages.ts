@@ -44,8 +44,8 @@ export async function readAsleepStorages(
 
 /** Whether the last scheduled run to a storage couldn't reach it, and no run has reached it since. It may then be broken. */
 export function wasOffAtLastRun({ runs }: BackupHistory, storage: string): boolean {
-  // A run that can't reach its storage ends before it logs its command.
   const runsToStorage = runs.filter(({ target }) => target === storage);
+  // A run that can't reach its storage ends before it logs its command.
   // A manual backup that didn't reach the storage is ignored, because a storage that sleeps by day is expected to be off then.
   const last = runsToStorage.find((run) => hasLoggedCommand(run) || isScheduled(run));
   if (last === undefined) return false;

@@ -52,15 +52,19 @@ function mergeRepeats(entries: readonly DatedEntry[]): readonly Occurrences[] {
   const groups: Occurrences[] = [];
   for (const entry of entries) {
     const previous = groups.findLast(([first]) => IDENTIFYING_FIELDS.every((field) => first[field] === entry[field]));
-    if (previous !== undefined && entry.time - (previous.at(-1) ?? entry).time <= REPEAT_S) previous.push(entry);
+    if (previous !== undefined && entry.time - lastTimeOf(previous) <= REPEAT_S) previous.push(entry);
     else groups.push([entry]);
   }
   return groups;
 }
 
+function lastTimeOf(occurrences: Occurrences): number {
+  return (occurrences.at(-1) ?? occurrences[0]).time;
+}
+
 function toEvent(occurrences: Occurrences): TimelineEvent {
   const [entry] = occurrences;
-  const span = (occurrences.at(-1) ?? entry).time - entry.time;
+  const span = lastTimeOf(occurrences) - entry.time;
   const level = levelOf(entry.priority);
   const user = entry.user === undefined ? '' : ` (${entry.user})`;
   const repeats = occurrences.length === 1 ? '' : ` (${occurrences.length} times in ${formatDuration(span)})`;
