@@ -59,7 +59,7 @@ test.each([
 
 const nextTurn = () => new Promise(setImmediate);
 
-test.each(['connect', 'close'])('no timer is left after the event %s, or keeps a command running', async (event) => {
+test.each(['connect', 'close'])('the timer runs in the background, and %s cancels it', async (event) => {
   const cancel = vi.fn();
   const setTimer = vi.fn(() => cancel);
   const socket = new EventEmitter();
@@ -72,7 +72,7 @@ test.each(['connect', 'close'])('no timer is left after the event %s, or keeps a
   expect(cancel).toHaveBeenCalled();
 });
 
-test("work that follows a look doesn't count as waiting", async () => {
+test("time that this process spends busy doesn't count as waiting", async () => {
   let now = 0;
   const socket = new EventEmitter();
   const roundTrip = measureRoundTrip({ elapsed: () => now, after: () => () => undefined });

@@ -66,7 +66,7 @@ export function createNodeLedger(
     if (files().isOfServer(request)) return true;
     const [knownBoot, recordedBoot] = [bootTimes.get(node), numberOf(request.detail['bootedAt'])];
     // A bounded request can be sent before its node's boot time is read, and then counts for every node of that name.
-    // Limit: two clusters' namesakes thus share their slots for such requests, until a boot time has been read.
+    // Limit: nodes of the same name in two clusters share their slots for such requests, until the sender has read the boot time.
     if (recordedBoot === undefined) return isBounded(request);
     return knownBoot !== undefined && Math.abs(knownBoot - recordedBoot) <= SAME_BOOT_MS;
   }
