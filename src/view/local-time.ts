@@ -34,7 +34,10 @@ export function inLocalTime(element: Element): Element {
   if (VERBATIM_TAGS.includes(element.tag)) return element;
   const localise = (child: Element | string): Child =>
     typeof child === 'string' ? replaceTimes(child, timeElement) : inLocalTime(child);
-  return h(element.tag, element.attributes, element.children.map(localise));
+  const localised = h(element.tag, element.attributes, element.children.map(localise));
+  // Keep an element that has no time in it, so that a page with thousands of guests isn't held twice.
+  const isSame = localised.children.every((child, index) => child === element.children[index]);
+  return isSame ? element : localised;
 }
 
 /**

@@ -87,14 +87,17 @@ export function toText(child: Child): string {
 }
 
 export function toHtml(child: Child): string {
-  return flatten(child)
-    .map((node) => {
-      if (typeof node === 'string') return escapeHtml(node);
-      const attributes = Object.entries(node.attributes)
-        .filter(([, value]) => value !== undefined && value !== false)
-        .map(([name, value]) => (value === true ? ` ${name}` : ` ${name}="${escapeHtml(String(value))}"`));
-      const open = `<${node.tag}${attributes.join('')}>`;
-      return VOID_TAGS.has(node.tag) ? open : `${open}${toHtml(node.children)}</${node.tag}>`;
-    })
-    .join('');
+  // `join` would copy the text at every level of the page, which is megabytes with thousands of guests. `+` copies nothing.
+  return flatten(child).reduce<string>(
+    (html, node) => html + (typeof node === 'string' ? escapeHtml(node) : elementHtml(node)),
+    '',
+  );
+}
+
+function elementHtml({ tag, attributes, children }: Element): string {
+  const pairs = Object.entries(attributes)
+    .filter(([, value]) => value !== undefined && value !== false)
+    .map(([name, value]) => (value === true ? ` ${name}` : ` ${name}="${escapeHtml(String(value))}"`));
+  const open = `<${tag}${pairs.join('')}>`;
+  return VOID_TAGS.has(tag) ? open : `${open}${toHtml(children)}</${tag}>`;
 }
