@@ -13,5 +13,6 @@ export function readEarly(call: Call, ...readers: readonly ((call: Call) => Prom
   void Promise.allSettled(readers.map((read) => read(call)));
 }
 
+/** The release and the token's privileges, as readers for `readEarly`. */
 export const readRelease = (call: Call): Promise<unknown> => call.release();
 export const readPrivileges = (call: Call): Promise<unknown> => call.rights.listed();

@@ -1,5 +1,5 @@
 /** What get_guest asks for before it is needed. */
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { ApiError } from '../../../src/api/errors.ts';
 import { parseInventory } from '../../../src/pve/inventory/parse-inventory.ts';
 import { runTool } from '../../../src/toolkit/run-tool.ts';
@@ -7,10 +7,15 @@ import { startDefaultReads } from '../../../src/tools/guests/read-guest-review.t
 import { stubCall } from '../../support/stub-call.ts';
 import { toolNamed } from '../../support/tool-named.ts';
 
-test('several guests end in an error if the inventory times out, although other requests would be answered', async () => {
-  const { session } = stubCall((path) => (path === '/cluster/resources' ? new ApiError('timeout', 'No response.') : {}));
-  const result = await runTool(toolNamed('get_guest'), { vmid: [100, 101] }, session, { form: 'structured', maxChars: 10_000 });
-  expect(result.isError).toBe(true);
+describe.each(['get_guest', 'get_guest_config', 'get_guest_network', 'get_guest_status', 'list_snapshots'])('%s', (tool) => {
+  test.each(['timeout', 'upstream'])(
+    'ends in an error for several guests, as for one, if the inventory fails: %s',
+    async (kind) => {
+      const { session } = stubCall((path) => (path === '/cluster/resources' ? new ApiError(kind, 'It failed.') : {}));
+      const ask = (vmid) => runTool(toolNamed(tool), { vmid }, session, { form: 'structured', maxChars: 10_000 });
+      expect([await ask([100]), await ask([100, 101])]).toMatchObject(Array(2).fill({ isError: true, errorKind: kind }));
+    },
+  );
 });
 
 test.each([

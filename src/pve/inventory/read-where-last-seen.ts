@@ -10,7 +10,11 @@ import type { GuestQuery } from './resolve.ts';
  *
  * @param read must depend on nothing but the guest's vmid, type and node
  */
-export function readAhead<T>(call: Call, query: GuestQuery, read: (guest: Guest) => Promise<T>): (guest: Guest) => Promise<T> {
+export function readWhereLastSeen<T>(
+  call: Call,
+  query: GuestQuery,
+  read: (guest: Guest) => Promise<T>,
+): (guest: Guest) => Promise<T> {
   const expected = findInLastInventory(call, query);
   if (expected === undefined) return read;
   const earlyRead = read(expected);
