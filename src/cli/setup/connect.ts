@@ -14,7 +14,7 @@ import { askConnection, type BackupServerProposal, type ConnectionAnswers } from
 import { type Dialog, SKIP, Skipped } from './dialog.ts';
 import { preservedVariables, type SettingsFile, usesOnlySavedHosts, withAnswers } from './settings-file.ts';
 import type { SetupTarget } from './setup-targets.ts';
-import { askAboutSystemLog, reportSystemLogMismatch, systemLogSteps } from './system-log.ts';
+import { askAboutSystemLog, reportSystemLogMismatch, type SystemLogChoice } from './system-log.ts';
 import { SYSTEM_LOG_WEB_STEPS } from './token-steps.ts';
 import { type ConnectionTestResult, isWorking, verifyConnection } from './verify.ts';
 
@@ -47,15 +47,14 @@ export async function connect(ui: Dialog, expectedTarget: SetupTarget, options: 
     if (!connection.responds) return { target, variables, checked: undefined };
 
     const testResult = await testAnswers(ui, target, variables, options.saved);
-    showTestResult(ui, token, testResult);
-    const connected = {
-      target,
-      variables,
-      checked: testResult,
-      stepsLeft: lacksSystemLog(token, testResult) ? systemLogSteps(token.id) : [],
-    };
-    if (testResult.exit === EXIT.ok) return connected;
+    const stepsLeft = reportSystemLogMismatch(ui, token, testResult.readsSystemLog);
+    const connected = { target, variables, checked: testResult, stepsLeft };
+    if (testResult.exit === EXIT.ok) {
+      announceSuccess(ui, testResult, stepsLeft.length > 0);
+      return connected;
+    }
 
+    ui.warn(testResult.reasons.join('; '));
     switch (await askNextStep(ui, target, testResult)) {
       case 'skip':
         throw new Skipped();
@@ -83,19 +82,8 @@ export async function connect(ui: Dialog, expectedTarget: SetupTarget, options: 
   }
 }
 
-function showTestResult(ui: Dialog, token: TokenAnswers, testResult: ConnectionTestResult): void {
-  if (testResult.readsSystemLog !== undefined)
-    reportSystemLogMismatch(ui, token.id, token.wantsSystemLog, testResult.readsSystemLog);
-  if (testResult.exit === EXIT.ok) announceSuccess(ui, token, testResult);
-  else ui.warn(testResult.reasons.join('; '));
-}
-
-function lacksSystemLog(token: TokenAnswers, testResult: ConnectionTestResult): boolean {
-  return token.wantsSystemLog && testResult.readsSystemLog === false;
-}
-
-function announceSuccess(ui: Dialog, token: TokenAnswers, testResult: ConnectionTestResult): void {
-  const opening = lacksSystemLog(token, testResult) ? 'Apart from the system log, the' : 'The';
+function announceSuccess(ui: Dialog, testResult: ConnectionTestResult, lacksSystemLog: boolean): void {
+  const opening = lacksSystemLog ? 'Apart from the system log, the' : 'The';
   const reach = testResult.scope === undefined ? 'sees everything it should' : 'sees its own guests';
   if (testResult.writePrivileges?.length) ui.info(`${opening} token ${reach}, but it isn't read-only.`);
   else ui.success(`${opening} token is set up correctly: it ${reach}, and has no extra privileges.`);
@@ -160,10 +148,8 @@ function toVariables({ product }: SetupTarget, { variables }: ConnectionAnswers,
   return withAnswers({}, product, { ...variables, TOKEN_ID: token.id, TOKEN_SECRET: token.secret.reveal() });
 }
 
-export interface TokenAnswers {
-  readonly id: string;
+export interface TokenAnswers extends SystemLogChoice {
   readonly secret: Secret;
-  readonly wantsSystemLog: boolean;
 }
 
 /** Asks for the token, and shows how to create one. */

@@ -13,10 +13,17 @@ import type { Dialog } from './dialog.ts';
 import { renewTrust, type TrustOutcome } from './renew-trust.ts';
 import { type SettingsFile, savedAnswers, withAnswers } from './settings-file.ts';
 import type { SetupTarget } from './setup-targets.ts';
+import { reportSystemLogMismatch, type SystemLogChoice } from './system-log.ts';
 import { type ConnectionTestResult, onlyConnection } from './verify.ts';
 
 /** What to do next: test the connection as it is, replace one part of it first, or keep it despite its problems. */
 type Step = 'test' | 'secret' | 'token' | 'address' | 'keep';
+
+interface Replacement {
+  readonly variables: Environment;
+  /** Set if the user has entered another token. */
+  readonly newToken?: SystemLogChoice;
+}
 
 const CHANGE_CHOICES = [
   { value: 'secret', label: 'Enter a new secret', hint: 'for the same token ID' },
@@ -46,11 +53,13 @@ export async function reconnect(ui: Dialog, target: SetupTarget, saved: Settings
   }
 
   let step: Step = choice;
+  let newToken: SystemLogChoice | undefined;
   for (;;) {
-    const editedVariables = await askForReplacement(ui, target, variables, step);
+    const edited = await askForReplacement(ui, target, variables, step);
     // `replaceSecret` returns the very same object if the user keeps the old secret.
-    const hasKeptSecret = step === 'secret' && editedVariables === variables;
-    variables = editedVariables;
+    const hasKeptSecret = step === 'secret' && edited.variables === variables;
+    variables = edited.variables;
+    newToken = edited.newToken ?? newToken;
 
     // The token is sent only once the certificates are trusted.
     const trust = await confirmCertificates(ui, target, variables, saved);
@@ -68,12 +77,14 @@ export async function reconnect(ui: Dialog, target: SetupTarget, saved: Settings
     }
 
     const testResult = await testAnswers(ui, target, variables, saved);
+    const stepsLeft = newToken && reportSystemLogMismatch(ui, newToken, testResult.readsSystemLog);
+    const connected = { target, variables, checked: testResult, stepsLeft };
     if (testResult.exit === EXIT.ok) {
       ui.success('The connection works.');
-      return { target, variables, checked: testResult };
+      return connected;
     }
     step = await askNextStep(ui, testResult, hasKeptSecret);
-    if (step === 'keep') return { target, variables, checked: testResult };
+    if (step === 'keep') return connected;
   }
 }
 
@@ -84,12 +95,12 @@ export function warnOfReplacement(ui: Dialog, { pageOnSeveral }: SetupTarget): v
   );
 }
 
-/** Asks for the part of the connection that the step replaces, if any, and returns the resulting variables. */
-async function askForReplacement(ui: Dialog, target: SetupTarget, variables: Environment, step: Step): Promise<Environment> {
-  if (step === 'secret') return replaceSecret(ui, target, variables);
+/** Asks for the part of the connection that the step replaces, if any. */
+async function askForReplacement(ui: Dialog, target: SetupTarget, variables: Environment, step: Step): Promise<Replacement> {
+  if (step === 'secret') return { variables: await replaceSecret(ui, target, variables) };
   if (step === 'token') return replaceToken(ui, target, variables);
   if (step === 'address') return replaceAddress(ui, target, variables);
-  return variables;
+  return { variables };
 }
 
 /**
@@ -133,14 +144,15 @@ async function replaceSecret(ui: Dialog, { product }: SetupTarget, variables: En
   return withAnswers(variables, product, { TOKEN_SECRET: secret, TOKEN_SECRET_FILE: undefined });
 }
 
-async function replaceToken(ui: Dialog, target: SetupTarget, variables: Environment): Promise<Environment> {
+async function replaceToken(ui: Dialog, target: SetupTarget, variables: Environment): Promise<Replacement> {
   const { product } = target;
-  const { id, secret } = await askToken(ui, target, variables[`${product.prefix}_TOKEN_ID`]);
-  return withAnswers(variables, product, { TOKEN_ID: id, TOKEN_SECRET: secret.reveal(), TOKEN_SECRET_FILE: undefined });
+  const newToken = await askToken(ui, target, variables[`${product.prefix}_TOKEN_ID`]);
+  const answers = { TOKEN_ID: newToken.id, TOKEN_SECRET: newToken.secret.reveal(), TOKEN_SECRET_FILE: undefined };
+  return { variables: withAnswers(variables, product, answers), newToken };
 }
 
 /** Asks for the URL and its certificate. If either has changed, the token is kept only after an explicit yes. */
-async function replaceAddress(ui: Dialog, target: SetupTarget, variables: Environment): Promise<Environment> {
+async function replaceAddress(ui: Dialog, target: SetupTarget, variables: Environment): Promise<Replacement> {
   const { product } = target;
   const oldPins = parseFingerprints(variables[`${product.prefix}_TLS_FINGERPRINT`]?.split(',') ?? []).value ?? [];
   if (oldPins.length > 0) ui.show('Pinned so far:', oldPins);
@@ -151,7 +163,7 @@ async function replaceAddress(ui: Dialog, target: SetupTarget, variables: Enviro
   // CA stays.
   const removedVariables = responds ? NO_TLS_ANSWERS : { VERIFY_TLS: undefined };
   const newVariables = withAnswers(variables, product, { ...removedVariables, ...address });
-  if (isDeepStrictEqual(newVariables, variables)) return variables;
+  if (isDeepStrictEqual(newVariables, variables)) return { variables };
   const keepsToken = await ui.confirm(`Send the saved token's secret to ${address.URL}?`, false);
-  return keepsToken ? newVariables : replaceToken(ui, target, newVariables);
+  return keepsToken ? { variables: newVariables } : replaceToken(ui, target, newVariables);
 }

@@ -63,7 +63,8 @@ async function reviewSavedConnections(ui: Dialog, file: string, saved: SettingsF
   else await offerBackupServer(ui, connected.checked?.storages ?? [], file, { isPreselected: false });
 
   const { text } = await readSettingsFile(file);
-  return { file, target, change: text === saved.text ? 'none' : 'updated', needsTest: !works || !serverWorks };
+  const change = text === saved.text ? 'none' : 'updated';
+  return { file, target, change, needsTest: !works || !serverWorks, stepsLeft: connected.stepsLeft };
 }
 
 /** Offers to keep the connections of a configuration file, which setup neither tests nor edits. */

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { startBackupServer } from 'fake-proxmox/pbs/start-backup-server.ts';
 import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
-import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { liftTimeLimits } from '../../../test/support/lift-time-limits.ts';
 import { BACKUP_SERVER } from '../../config/products.ts';
 import { ownLaunch } from '../installation.ts';
@@ -370,19 +370,22 @@ test('the daily report is left to schedule only if the user wants one', async ()
   expect(withReport.steps).toEqual([...without.steps, expect.stringContaining('daily report')]);
 });
 
-test.each([
-  ['auditor', true, true],
-  ['auditor', false, false],
-  ['logs', true, false],
-] as const)('with the token %s and the system log wanted: %s, its grant is left to do: %s', async (role, isWanted, isLeft) => {
-  const { id, secret } = demo.token(role);
-  const { steps } = await visit('', {
-    ...NEW_CLUSTER,
-    'API token ID': id,
-    "The token's secret": secret,
-    'May the token read': isWanted,
+describe.each([
+  ['a new connection', '', NEW_CLUSTER],
+  ['a saved connection', cluster(), { 'Use the saved connection': 'token' }],
+])('%s', (_, settings, answers) => {
+  test.each([
+    ['auditor', true, { isGrantLeft: true, isWarned: false }],
+    ['auditor', false, { isGrantLeft: false, isWarned: false }],
+    ['logs', true, { isGrantLeft: false, isWarned: false }],
+    ['logs', false, { isGrantLeft: false, isWarned: true }],
+  ])('with the token %s and the system log wanted: %s', async (role, isWanted, expected) => {
+    const { id, secret } = demo.token(role);
+    const newToken = { 'API token ID': id, "The token's secret": secret, 'May the token read': isWanted };
+    const { steps, printed } = await visit(settings, { ...answers, ...newToken });
+    const isGrantLeft = steps.some((step) => step.startsWith('pveum'));
+    expect({ isGrantLeft, isWarned: printed.includes('Take Sys.Syslog') }).toEqual(expected);
   });
-  expect(steps.some((step) => step.startsWith('pveum'))).toBe(isLeft);
 });
 
 test('the command for a report names a settings file that is not the usual one', async () => {

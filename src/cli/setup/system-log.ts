@@ -8,21 +8,29 @@ export function askAboutSystemLog(ui: Dialog): Promise<boolean> {
   return ui.confirm('May the token read the system log?');
 }
 
+/** What the user answered about a token. */
+export interface SystemLogChoice {
+  readonly id: string;
+  readonly wantsSystemLog: boolean;
+}
+
 /**
  * Tells the user if the token's access to the system log differs from their choice. It can, because setup changes nothing on
  * the cluster.
+ *
+ * @param hasAccess undefined if the test didn't get that far
+ * @returns the steps that are left to grant access, if any
  */
-export function reportSystemLogMismatch(ui: Dialog, tokenId: string, wantsAccess: boolean, hasAccess: boolean): void {
-  if (wantsAccess && !hasAccess)
-    ui.show("The token can't read the system log yet. To allow it, run on any node:", logGrantLines(tokenId));
-  if (hasAccess && !wantsAccess)
+export function reportSystemLogMismatch(ui: Dialog, choice: SystemLogChoice, hasAccess: boolean | undefined): readonly string[] {
+  if (hasAccess === true && !choice.wantsSystemLog)
     ui.warn(
       'This token can read the system log already, so answers will quote it. ' +
         'Take Sys.Syslog from the token, or add PROXMOX_LOG_EXCERPTS=false to the settings file. ' +
         'Either way, health checks then miss faults that only the log shows, such as a degraded RAID array.',
     );
-}
-
-export function systemLogSteps(tokenId: string): readonly string[] {
-  return ['To let the token read the system log, run on any node:', ...logGrantLines(tokenId)];
+  if (hasAccess !== false || !choice.wantsSystemLog) return [];
+  const title = "The token can't read the system log yet. To allow it, run on any node:";
+  const commands = logGrantLines(choice.id);
+  ui.show(title, commands);
+  return [title, ...commands];
 }
