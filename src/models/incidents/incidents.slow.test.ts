@@ -53,6 +53,17 @@ describe('what belongs together', () => {
     expect(sizes(...disk, failed(90, 140), { ...failed(890, 141), node: 'n2' })).toEqual([1, 1, 1]);
   });
 
+  test('an incident that came back after a boot lists its episodes oldest first', () => {
+    const recurring = (vmid: number, ...hoursAgo: number[]) => {
+      const episodes = hoursAgo.map((hours) => ({ from: NOW - hours * HOUR, to: NOW - hours * HOUR }));
+      return event(hoursAgo[0] * HOUR, 'task', 'error', { vmid, episodes });
+    };
+    const boots = [18, 10].map((hours) => event(hours * HOUR, 'boot', 'info', { previousEnd: 'clean' }));
+    const incidents = incidentsIn(mergeEvents(SPAN, [recurring(140, 22, 6), recurring(141, 14, 2), ...boots]));
+    const { episodes } = incidents.find(({ lead }) => lead.vmid === 141);
+    expect(episodes.map(({ from }) => (NOW - from) / HOUR)).toEqual([14, 2]);
+  });
+
   test("a failed task takes neither another guest's, nor the node's next line", () => {
     expect(sizes(failed(900, 140), failed(890, 141), ...logged([880, OFFLINE]))).toEqual([1, 1, 1]);
   });

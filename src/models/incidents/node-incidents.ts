@@ -31,7 +31,8 @@ export function incidentsOfNode(events: readonly TimelineEvent[]): readonly Inci
 
   // Of the other groups, those that the same event leads are one incident that came back.
   const causes = new Set(causeByBoot.values());
-  const otherGroups = [...groupsByNextBoot.values()].flat().filter((group) => !causes.has(group));
+  const oldestFirst = [...boots, undefined].flatMap((nextBoot) => groupsByNextBoot.get(nextBoot) ?? []);
+  const otherGroups = oldestFirst.filter((group) => !causes.has(group));
   const groupsByLead = groupBy(otherGroups, ([lead]) => lead.event);
   return [...bootIncidents, ...[...groupsByLead.values()].map(incidentOfGroups)];
 }

@@ -76,6 +76,11 @@ describe('logEvents', () => {
     uid,
   });
 
+  test('a line stays one event for as long as it keeps coming', () => {
+    const rows = [3_000, 2_400, 1_800, 1_199].map((ago) => row(ago, 'lock timed out', 4));
+    expect(logEvents(parseClusterLog(rows), []).map(({ time }) => NOW - time)).toEqual([3_000, 1_199]);
+  });
+
   test('repeated lines become one event, and task lines are left out', () => {
     const events = logEvents(
       parseClusterLog([
