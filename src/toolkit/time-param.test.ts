@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { UTC, zoneNamed } from '../util/time/zone.ts';
-import { parsePeriod } from './time-param.ts';
+import { needsZone, parsePeriod } from './time-param.ts';
 
 const at = (iso) => Date.parse(iso) / 1000;
 const BERLIN = zoneNamed('Europe/Berlin');
@@ -215,4 +215,15 @@ describe('the note on local time', () => {
     const notes = (since) => parsePeriod({ since }, { now: at(NOON), zone: undefined, of: 'the nodes' }).notes;
     expect([notes('03:00').length, notes('6h').length]).toEqual([1, 0]);
   });
+});
+
+test.each([
+  [{}, false],
+  [{ since: '6h' }, false],
+  [{ since: 'Last week', until: '2h ago' }, false],
+  [{ since: 'last night' }, true],
+  [{ since: '2d', until: '03:00' }, true],
+  [{ since: '2026-11-29T02:00Z' }, true],
+])('whether %j needs a time zone', (args, expected) => {
+  expect(needsZone(args)).toBe(expected);
 });
