@@ -54,6 +54,11 @@ interface NodeQueue {
   inBackground: number;
 }
 
+/** Undefined stands for the entry node. A route with a `lane` has a queue of its own, as if it were a node. */
+function queueKeyOf({ node, lane }: Route): string | undefined {
+  return node ?? lane;
+}
+
 export function createLimits(): Limits {
   const clusterQueue = pLimit(MAX_PER_CLUSTER);
   // A request that can hang may spend all its time on the node, so no width applies to these.
@@ -62,9 +67,8 @@ export function createLimits(): Limits {
   const callerQueues = new LRUCache<string, LimitFunction>({ max: MAX_CALLER_QUEUES });
   const nodeQueues = new Map<string | undefined, NodeQueue>();
 
-  /** A route with a `lane` has a queue of its own, as if it were a node. */
-  function queueOf({ node, lane }: Route): NodeQueue {
-    const key = node ?? lane;
+  function queueOf(route: Route): NodeQueue {
+    const key = queueKeyOf(route);
     const allowed = key === undefined ? MAX_PER_NODE : MAX_PER_UNTRIED_NODE;
     const queue = nodeQueues.get(key) ?? { limit: pLimit(allowed), allowed, width: 1, inBackground: 0 };
     nodeQueues.set(key, queue);
@@ -89,7 +93,7 @@ export function createLimits(): Limits {
     },
     allowFullConcurrency: (route) => adjust(route, { allowed: MAX_PER_NODE }),
     allowOneAtATime(route) {
-      if ((route.node ?? route.lane) !== undefined) adjust(route, { allowed: 1 });
+      if (queueKeyOf(route) !== undefined) adjust(route, { allowed: 1 });
     },
     setWidth(route, width) {
       adjust(route, { width });
