@@ -28,7 +28,7 @@ export function readPrivateFile(
   accepts: string,
   sources: Sources,
   problems: Problems,
-) {
+): string | undefined {
   const file = path && problems.take(name, readNamedFile(sources.readFile, path, accepts));
   const warning = file && permissionWarning(name, file);
   if (warning !== undefined) sources.warnings.push(warning);
