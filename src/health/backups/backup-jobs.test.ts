@@ -1,7 +1,18 @@
 import { expect, test } from 'vitest';
 import { backup, judge, place } from '../../../test/support/backup-facts.ts';
-import { findingsOf } from '../../../test/support/findings-of.ts';
-import { DAY, definition, factsOf, type GivenFacts, guest, job, NOW, node, task } from '../../../test/support/health-facts.ts';
+import { findingsOf, gradesOf } from '../../../test/support/findings-of.ts';
+import {
+  DAY,
+  definition,
+  factsOf,
+  type GivenFacts,
+  guest,
+  job,
+  NOW,
+  node,
+  storage,
+  task,
+} from '../../../test/support/health-facts.ts';
 import { withRuns } from '../../../test/support/last-runs.ts';
 import { checkContext } from '../../findings/check.ts';
 import type { FailedRuns } from '../../models/backups/history/job-results.ts';
@@ -147,4 +158,18 @@ test.each([
   const jobs = parseBackupJobs([{ id: 'a', all: 1, storage: 'store', mode }]);
   const facts = { ...found([], [place('store')]), guests: [guest(100, { type: 'lxc' })], jobs, definitions: [] };
   expect(findingsOf('B10', facts)[0].change.risk.includes('temporary directory')).toBe(isCopied);
+});
+
+test.each([
+  ['unknown', [], 'warning'],
+  ['often away', [{ isUsual: true }], 'warning'],
+  ['always there', [{ isUsual: false }], 'critical'],
+])("a job's backup server is unreachable, and its history is %s", (_, history, severity) => {
+  const given = {
+    jobs: [job('nightly')],
+    allStorages: [definition('store', { plugin: 'pbs' })],
+    storages: [storage('store', { plugin: 'pbs', state: 'inactive' })],
+    absences: history.map((absence) => ({ storage: 'store', node: 'n1', ...absence })),
+  };
+  expect(gradesOf('B04', given)).toEqual([severity]);
 });
