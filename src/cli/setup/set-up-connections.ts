@@ -56,7 +56,7 @@ async function reviewSavedConnections(ui: Dialog, file: string, saved: SettingsF
   if (target === undefined) return offerConfigFile(ui, file, saved);
   const connected = await reconnect(ui, target, saved);
   if (connected === undefined) return undefined;
-  const works = await saveChanges(ui, saved, connected);
+  const kept = await saveChanges(ui, saved, connected);
 
   let serverWorks = true;
   if (target === CLUSTER && isSaved(SERVER)) serverWorks = await reviewSavedBackupServer(ui, saved);
@@ -64,7 +64,7 @@ async function reviewSavedConnections(ui: Dialog, file: string, saved: SettingsF
 
   const { text } = await readSettingsFile(file);
   const change = text === saved.text ? 'none' : 'updated';
-  return { file, target, change, needsTest: !works || !serverWorks, stepsLeft: connected.stepsLeft };
+  return { file, target, change, needsTest: !isWorking(kept?.checked) || !serverWorks, stepsLeft: kept?.stepsLeft };
 }
 
 /** Offers to keep the connections of a configuration file, which setup neither tests nor edits. */
@@ -81,7 +81,8 @@ async function reviewSavedBackupServer(ui: Dialog, saved: SettingsFile): Promise
   ui.info('Next is the backup server.');
   try {
     const connected = (await reconnect(ui, SERVER, saved)) ?? (await connect(ui, SERVER, { saved }));
-    return await saveChanges(ui, saved, connected);
+    const kept = await saveChanges(ui, saved, connected);
+    return isWorking(kept?.checked);
   } catch (thrown) {
     if (!(thrown instanceof Skipped)) throw thrown;
     ui.info("The backup server's settings stay as they are.");
@@ -89,11 +90,12 @@ async function reviewSavedBackupServer(ui: Dialog, saved: SettingsFile): Promise
   }
 }
 
-/** Offers to write a connection if it has changed. Returns whether the file now holds one that works. */
-async function saveChanges(ui: Dialog, saved: SettingsFile, { target, variables, checked }: Connected): Promise<boolean> {
+/** Offers to write a connection if it has changed. Returns the connection if the file now holds it. */
+async function saveChanges(ui: Dialog, saved: SettingsFile, connected: Connected): Promise<Connected | undefined> {
+  const { target, variables } = connected;
   const isUnchanged = isDeepStrictEqual(variables, savedAnswers(saved, target.product));
   const isSaved = isUnchanged || (await writeSettings(ui, saved.path, target.product, variables));
-  return isSaved && isWorking(checked);
+  return isSaved ? connected : undefined;
 }
 
 /**

@@ -388,6 +388,27 @@ describe.each([
   });
 });
 
+const inTurn =
+  (...answers) =>
+  () =>
+    answers.shift();
+const limited = demo.token('blind-one');
+
+test.each([
+  ['after a wrong secret', { "The token's secret": inTurn(OLD_SECRET, token.secret) }, true],
+  ['that has problems', { 'API token ID': limited.id, "The token's secret": limited.secret }, true],
+  [
+    'at a new address',
+    { 'Use the saved connection': 'address', 'Where is the cluster': demo.url.replace('127.0.0.1', 'localhost') },
+    true,
+  ],
+  ["that isn't saved", { 'API token ID': limited.id, "The token's secret": limited.secret, 'Write it': false }, false],
+])('whether the grant is left to do for another token %s', async (_, answers, isGrantLeft) => {
+  const usual = { ...NEW_CLUSTER, 'Use the saved connection': 'token', 'May the token read': true };
+  const { steps } = await visit(cluster(), { ...usual, ...answers });
+  expect(steps.some((step) => step.startsWith('pveum'))).toBe(isGrantLeft);
+});
+
 test('the command for a report names a settings file that is not the usual one', async () => {
   const { blocks } = await visit('', { ...NEW_CLUSTER, 'Where should the settings': '~/other.env' });
   expect(blocks.at(-2)).toEqual([expect.stringMatching(/ report .* --settings \S*other\.env/)]);

@@ -15,8 +15,8 @@ export interface SystemLogChoice {
 }
 
 /**
- * Tells the user if the token's access to the system log differs from their choice. It can, because setup changes nothing on
- * the cluster.
+ * Tells the user if the token's access to the system log differs from their choice. That happens because setup changes
+ * nothing on the cluster.
  *
  * @param hasAccess undefined if the test didn't get that far
  * @returns the steps that are left to grant access, if any
@@ -24,8 +24,8 @@ export interface SystemLogChoice {
 export function reportSystemLogMismatch(ui: Dialog, choice: SystemLogChoice, hasAccess: boolean | undefined): readonly string[] {
   if (hasAccess === true && !choice.wantsSystemLog)
     ui.warn(
-      'This token can read the system log already, so answers will quote it. ' +
-        'Take Sys.Syslog from the token, or add PROXMOX_LOG_EXCERPTS=false to the settings file. ' +
+      'This token can read the system log already, so answers will quote it unless the settings file has PROXMOX_LOG_EXCERPTS=false. ' +
+        'Take Sys.Syslog from the token, or make sure that the file has that line. ' +
         'Either way, health checks then miss faults that only the log shows, such as a degraded RAID array.',
     );
   if (hasAccess !== false || !choice.wantsSystemLog) return [];
