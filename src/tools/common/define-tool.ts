@@ -68,9 +68,9 @@ export function defineTool<const S extends z.ZodRawShape, const O extends Output
         });
       };
 
-      const answerRead = retryIfGuestMoved(call, () => runPerGuest(definition, guests, page, runForGuest));
-      // Several guests fail as one does if the inventory can't be read. Otherwise `0 of 2 guests` would pass for an answer.
-      const [answer] = await awaitAll([answerRead, ...(pageRequest.isMultiGuest ? [readInventory(call)] : [])]);
+      const answer = await retryIfGuestMoved(call, () => runPerGuest(definition, guests, page, runForGuest));
+      // Throw the inventory's error if that is why none of several guests was found. `0 of 2 guests` would pass for an answer.
+      if (answer.foundGuests?.length === 0) await readInventory(call);
       // Keep only the suggested calls for which the token has the privileges.
       return withGrantedSteps(call, answer);
     },

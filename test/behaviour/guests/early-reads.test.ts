@@ -18,6 +18,13 @@ describe.each(['get_guest', 'get_guest_config', 'get_guest_network', 'get_guest_
   );
 });
 
+test("an invalid argument for several guests doesn't wait for the inventory", async () => {
+  const { session } = stubCall(() => new Promise(() => undefined));
+  const args = { vmid: [100, 101], snapshot: 'a/b' };
+  const result = await runTool(toolNamed('get_guest_config'), args, session, { form: 'structured', maxChars: 10_000 });
+  expect(result.errorKind).toBe('bad-argument');
+});
+
 test.each([
   ['a guest', {}, false, ['backup', 'journal', 'pending', 'storage']],
   ['one of several', {}, true, ['journal', 'pending']],
