@@ -200,3 +200,11 @@ test('a request in the background holds its place until it ends', async () => {
   await sleep(100);
   expect(running).toBe(3);
 });
+
+test('each lane has a queue of its own', async () => {
+  const limits = createLimits();
+  const running = [];
+  for (const lane of ['a', 'a', 'a', 'a', 'b']) limits.run({ lane }, () => new Promise(() => running.push(lane)));
+  await sleep(1);
+  expect(running.sort()).toEqual(['a', 'a', 'b']);
+});

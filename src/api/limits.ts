@@ -54,7 +54,7 @@ interface NodeQueue {
   inBackground: number;
 }
 
-/** Undefined stands for the entry node. A route with a `lane` has a queue of its own, as if it were a node. */
+/** Names a route's queue: its node, or else its `lane`, which counts as a node. Returns undefined for the entry node. */
 function queueKeyOf({ node, lane }: Route): string | undefined {
   return node ?? lane;
 }
