@@ -328,6 +328,12 @@ test('a pin replaces a CA that no longer fits, even while a node is off', async 
   expect(await visit(saved, { 'Trust it': true, 'Is it the same?': true })).toMatchObject({ settings: cluster({ url }) });
 });
 
+test.each([true, false])('a repaired backup server needs a test unless it is saved (saved: %j)', async (isSaved) => {
+  const answers = { 'Trust it': true, 'Is it the same?': true, 'Write it': isSaved };
+  const { settings, steps } = await visit(cluster() + backupServer(OLD_PIN), answers);
+  expect([settings.includes(server.fingerprint), steps.some((step) => step.endsWith(' check'))]).toEqual([isSaved, !isSaved]);
+});
+
 test('a backup server that is off keeps its pin', async () => {
   const settings = cluster() + backupServer().replace(server.url, CLOSED_URL);
   const answers = {

@@ -69,7 +69,8 @@ export function defineTool<const S extends z.ZodRawShape, const O extends Output
       };
 
       const answer = await retryIfGuestMoved(call, () => runPerGuest(definition, guests, page, runForGuest));
-      // Throw the inventory's error if that is why none of several guests was found. `0 of 2 guests` would pass for an answer.
+      // Throw the inventory's error if that is why none of several guests was found.
+      // Otherwise `0 of 2 guests` would pass for an answer.
       if (answer.foundGuests?.length === 0) await readInventory(call);
       // Keep only the suggested calls for which the token has the privileges.
       return withGrantedSteps(call, answer);

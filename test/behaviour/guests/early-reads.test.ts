@@ -1,11 +1,13 @@
-/** What get_guest asks for before it is needed. */
-import { describe, expect, test } from 'vitest';
+/** What the tools for guests ask for before it is needed. */
+import { describe, expect, test, vi } from 'vitest';
 import { ApiError } from '../../../src/api/errors.ts';
 import { parseInventory } from '../../../src/pve/inventory/parse-inventory.ts';
 import { runTool } from '../../../src/toolkit/run-tool.ts';
 import { startDefaultReads } from '../../../src/tools/guests/read-guest-review.ts';
 import { stubCall } from '../../support/stub-call.ts';
 import { toolNamed } from '../../support/tool-named.ts';
+
+const ONLINE_NODE = { type: 'node', node: 'n1', status: 'online', maxmem: 1 };
 
 describe.each(['get_guest', 'get_guest_config', 'get_guest_network', 'get_guest_status', 'list_snapshots'])('%s', (tool) => {
   test.each(['timeout', 'upstream'])(
@@ -16,6 +18,23 @@ describe.each(['get_guest', 'get_guest_config', 'get_guest_network', 'get_guest_
       expect([await ask([100]), await ask([100, 101])]).toMatchObject(Array(2).fill({ isError: true, errorKind: kind }));
     },
   );
+
+  test("answers for several guests that don't exist", async () => {
+    const { session } = stubCall((path) => (path === '/cluster/resources' ? [ONLINE_NODE] : {}));
+    const result = await runTool(toolNamed(tool), { vmid: [998, 999] }, session, { form: 'structured', maxChars: 10_000 });
+    expect(result).toMatchObject({ isError: false, structured: { problems: [{ kind: 'not-found' }] } });
+  });
+});
+
+test.each([
+  [[100], true],
+  [[100, 101], false],
+])('whether get_guest_network for %j starts the reads of its checks early: %j', async (vmid, isEarly) => {
+  const asked = [];
+  const { session } = stubCall((path) => new Promise(() => asked.push(path)));
+  void runTool(toolNamed('get_guest_network'), { vmid }, session, { form: 'structured', maxChars: 10_000 });
+  await vi.waitUntil(() => asked.includes('/cluster/resources'));
+  expect(asked.includes('/access/permissions')).toBe(isEarly);
 });
 
 test("an invalid argument for several guests doesn't wait for the inventory", async () => {
@@ -32,7 +51,7 @@ test.each([
   ['a guest on an offline node', { node: 'n2' }, false, []],
 ])('%s', async (_, row, isBrief, expected) => {
   const inventory = parseInventory([
-    { type: 'node', node: 'n1', status: 'online', maxmem: 1 },
+    ONLINE_NODE,
     { type: 'node', node: 'n2', status: 'offline' },
     { type: 'qemu', vmid: 100, node: 'n1', status: 'running', ...row },
   ]);
