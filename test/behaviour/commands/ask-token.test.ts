@@ -33,6 +33,6 @@ test.each([
   [false, false, []],
 ])('the system log, wanted: %s, held: %s', (wanted, held, cures) => {
   const { ui, names } = dialog();
-  reportSystemLogMismatch(ui, 'mcp@pve!assistant', wanted, held);
+  reportSystemLogMismatch(ui, { id: 'mcp@pve!assistant', wantsSystemLog: wanted }, held);
   expect(['pveum', 'PROXMOX_LOG_EXCERPTS'].filter(names)).toEqual(cures);
 });
