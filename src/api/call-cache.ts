@@ -101,9 +101,11 @@ export function sharingResponses<E extends Endpoints>(
     }
 
     function recordAndRethrow(thrown: unknown): never {
+      const error = toApiError(thrown);
+      // A request that has left its queue to try another node may come back.
+      if (error.isUnsent && options.shouldLeaveQueue !== undefined) throw thrown;
       thrownInThisCall.set(key, thrown);
       // Timeouts and cancellations aren't shared, because another call of the report may have more time.
-      const error = toApiError(thrown);
       if (!lacksResponse(error) && error.kind !== 'cancelled') serverErrors.set(key, { error, at: call.now() });
       throw thrown;
     }

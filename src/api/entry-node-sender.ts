@@ -162,19 +162,38 @@ export function createEntryNodeSender(
   }
 
   /**
-   * Adds the entry node's host to a response. If the proxy couldn't connect, the node may be up with only its API daemon down.
+   * Adds the entry node's host to a response. If its proxy has failed, a node may be up with only its API daemon down.
    * `withoutDaemon` then names that node.
    */
   async function withHost(raw: RawResponse, index: number, request: ApiRequest): Promise<HostResponse> {
     const { host } = new URL(urls.url(index));
-    const mayLackDaemon = raw.status === PROXY_CANNOT_CONNECT && !NO_ROUTE.test(raw.reason);
-    if (relay === undefined || !mayLackDaemon) return { ...raw, host };
+    if (relay === undefined || raw.status < PROXY_CANNOT_CONNECT) return { ...raw, host };
     const { node } = request.route;
-    // The request wasn't relayed, so the entry node couldn't reach its own daemon.
-    if (node === undefined) return { ...raw, host, withoutDaemon: (await readEntryNodeName(relay, index, request)) ?? host };
+    if (node === undefined) return { ...raw, host, withoutDaemon: await nameIfOwnDaemonFails(relay, raw, index, request) };
+    if (raw.status > PROXY_CANNOT_CONNECT || NO_ROUTE.test(raw.reason)) return { ...raw, host };
     // A node answers this check even without its daemon, so an answer shows that only the daemon is down.
     const state = await checkNode(index, allowedPath(product, relay.livenessPath, { node }), request);
     return { ...raw, host, withoutDaemon: state === 'accepts' ? node : undefined };
+  }
+
+  /**
+   * Names the entry node if its own daemon is why a request that isn't relayed has failed. A refusal shows that, unless the request
+   * names a node, which may be at fault. A time-out may be this request's alone. In both cases, the daemon is asked.
+   */
+  async function nameIfOwnDaemonFails(
+    relay: Relay,
+    raw: RawResponse,
+    index: number,
+    request: ApiRequest,
+  ): Promise<string | undefined> {
+    const { host } = new URL(urls.url(index));
+    // The daemon has closed the connection twice.
+    if (isDropped(raw)) return host;
+    const node = await readEntryNodeName(relay, index, request);
+    const isRefused = raw.status === PROXY_CANNOT_CONNECT && !request.path.includes('{node}');
+    if (isRefused) return node ?? host;
+    if (node === undefined) return undefined;
+    return (await checkNode(index, allowedPath(product, relay.daemonPath, { node }), request)) === 'silent' ? node : undefined;
   }
 
   async function readEntryNodeName({ entryName }: Relay, index: number, request: ApiRequest): Promise<string | undefined> {

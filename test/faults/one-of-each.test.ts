@@ -31,9 +31,9 @@ test.each(['status-500', 'broken-json', 'status-596'] as const)(
 );
 
 test('null is not an empty list', async () => {
-  const { errorKind } = await ask('list_storage', {
+  const { errorKind } = await ask('list_backup_jobs', {
     kind: 'changed',
-    match: '/storage',
+    match: '/cluster/backup',
     change: () => ({ body: '{"data":null}' }),
   });
   expect(errorKind).toBe('malformed-answer');

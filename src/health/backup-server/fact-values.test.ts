@@ -8,13 +8,13 @@ test.each([
   ['dormant', true, ['pbs nas1/site vm/100']],
   ['stale', false, []],
   ['fresh', true, []],
-] as const)('of a %s copy whose original is seen (%s), %j has no age that could pass', async (state, isSeen, names) => {
+] as const)('of a %s copy whose source is connected (%s), %j has no age that could pass', async (state, isSeen, names) => {
   const { reports } = await readReports([readerOn(serverWithNas().newSession())]);
   const serverSnapshots = reports.map((report) => ({
     ...report,
     groups: report.groups
       .filter(({ group }) => group.datastore === 'nas1' && group.id === '100')
-      .map((verdict) => ({ ...verdict, state, copies: { origin: { group: isSeen ? verdict.group : undefined } } })),
+      .map((verdict) => ({ ...verdict, state, copies: { origin: { place: { server: isSeen ? 'pbs' : undefined } } } })),
   }));
   expect(serverSnapshots.flatMap(groupValues).flatMap(({ name, age }) => (age ? [] : name))).toEqual(names);
 });

@@ -9,7 +9,7 @@ import type { JobVerdict, ServerReport } from '../../models/backup-server/read-r
 import { usableSizeOf } from '../../pbs/host/read-host.ts';
 import { foundNoDisk } from '../../pbs/jobs/job.ts';
 import { groupText } from '../../pbs/snapshots/read-groups.ts';
-import { isCopy } from './backups.ts';
+import { mayBeCopy } from './backups.ts';
 import { findingName } from './check.ts';
 import { allJobs, jobName, listUnreadCollections } from './jobs.ts';
 
@@ -59,9 +59,9 @@ function hasResult({ job: { last }, state, absence }: JobVerdict): boolean {
 export function groupValues({ survey, groups }: ServerReport): readonly ObjectValues[] {
   return groups.map((verdict) => {
     const { group, state, snapshots, writing } = verdict;
-    // An out-of-date synced copy loses its finding once its original can be seen (`isCopy`). That is no repair, so its age
+    // An out-of-date synced copy loses its finding once its original can be seen (`mayBeCopy`). That is no repair, so its age
     // is given as missing.
-    const isStaleCopy = (state === 'stale' || state === 'dormant') && isCopy(verdict);
+    const isStaleCopy = (state === 'stale' || state === 'dormant') && mayBeCopy(verdict, survey);
     const hasLastBackupEnded = writing === undefined;
     return {
       name: findingName(survey.server, groupText(group)),

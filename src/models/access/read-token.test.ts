@@ -112,7 +112,10 @@ describe('a role without Propagate', () => {
 
   it("gives no verdict if that can't be read, and asks nothing below a guest or VLAN", async () => {
     const failure = new ApiError('upstream', 'failed');
-    await expect(readBelow('/vms', failure)).rejects.toThrow('failed');
+    expect(await readBelow('/vms', failure)).toMatchObject({
+      data: { canWrite: undefined },
+      problems: expect.arrayContaining([expect.objectContaining({ kind: 'upstream' })]),
+    });
     for (const leaf of ['/vms/101', '/sdn/zones/lan/vnet1/20'])
       expect((await readBelow(leaf, failure)).data.canWrite).toBe(false);
   });

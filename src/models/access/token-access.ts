@@ -42,8 +42,8 @@ export interface TokenAccess {
   readonly excess: readonly Excess[];
   /** False if the token has no privilege anywhere. */
   readonly holdsAny: boolean;
-  /** True if the token has any write privilege. */
-  readonly canWrite: boolean;
+  /** Whether the token has any write privilege. Undefined if none was found, but not all privileges were read. */
+  readonly canWrite: boolean | undefined;
   /** The commands that would give the token more access. */
   readonly grants: readonly Grant[];
 }
@@ -52,6 +52,7 @@ export interface TokenAccess {
 export function assessToken(facts: TokenFacts): TokenAccess {
   const areas = areasOf(facts.release).map((area) => areaAccess(area, facts));
   const excess = excessOf(facts.permissions, facts.release);
+  const hasWritePrivilege = excess.some((entry) => entry.effect === 'write');
   return {
     identity: { id: facts.identity, user: userOf(facts.identity), name: tokenNameOf(facts.identity) },
     release: facts.release,
@@ -59,7 +60,7 @@ export function assessToken(facts: TokenFacts): TokenAccess {
     areas,
     excess,
     holdsAny: [...facts.permissions.values()].some((held) => held.size > 0),
-    canWrite: excess.some((entry) => entry.effect === 'write'),
+    canWrite: facts.lacksInherited && !hasWritePrivilege ? undefined : hasWritePrivilege,
     grants: grantsFor(areas, facts),
   };
 }
@@ -78,7 +79,8 @@ function areaAccess({ area, reads }: Area, facts: TokenFacts): AreaAccess {
   // The privilege for a node's status also lists the versions of Proxmox VE's own packages, with their pending updates.
   if (area === UPDATE_AREA && access.sees === 'none' && facts.reach(NODE_STATUS).held !== 'none')
     return { ...access, sees: 'some', isOwnPackagesOnly: true };
-  if (area !== BACKUP_AREA || facts.isBackupListRefused !== true) return access;
+  if (area !== BACKUP_AREA || !facts.isBackupListRefused) return access;
+  if (facts.isBackupListRefused === 'unknown') return access.sees === 'all' ? { ...access, sees: 'unknown' } : access;
   // The privileges that list backups can also delete them, so they aren't offered.
   return { ...access, sees: 'some', couldSee: [], isByLogs: true };
 }

@@ -72,7 +72,7 @@ export interface GroupVerdict {
   readonly doubtfulSnapshots: ReadonlySet<Snapshot>;
   /** What each finished snapshot's verification is worth. */
   readonly verified: ReadonlyMap<Snapshot, Verified>;
-  /** The snapshot that is being written. `maybe` means that the token can't see the tasks. */
+  /** The snapshot that is being written. `maybe` means that the tasks couldn't be seen. */
   readonly writing: { readonly snapshot: Snapshot; readonly maybe: boolean } | undefined;
   /** Whether its next backup is overdue, whatever else is wrong with it. */
   readonly isOverdue: boolean;
@@ -251,9 +251,9 @@ function findSnapshotInProgress(
   const isRunning = ({ last }: SyncJob): boolean => last !== undefined && last.status === undefined;
   const isBeingSynced = survey.routes.some((route) => isRunning(route.job) && syncSourceOf(route, group) !== undefined);
   if (isBeingBackedUp || isBeingSynced) return { snapshot: newest, maybe: false };
-  // No such task was listed. That proves nothing if the token sees neither all tasks nor, as the group's owner, these.
+  // No such task was listed. That proves nothing if the tasks weren't read, or the token sees neither all nor, as the owner, these.
   const seesTask = seesAllTasks(server.rights) || server.call.session.identity === group.owner;
-  return !seesTask && survey.now - newest.time < DAY ? { snapshot: newest, maybe: true } : undefined;
+  return (!seesTask || server.areTasksUnread) && survey.now - newest.time < DAY ? { snapshot: newest, maybe: true } : undefined;
 }
 
 /** What is needed to judge a server's groups. */

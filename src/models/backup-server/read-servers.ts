@@ -38,6 +38,8 @@ export interface ServerSetup extends SyncSetup {
   readonly datastores: readonly string[];
   readonly rights: Rights;
   readonly tapeJobs: readonly TapeJob[];
+  /** True if the request for its sync jobs failed, so that `syncJobs` is empty. */
+  readonly areSyncJobsUnread?: boolean;
 }
 
 export interface Servers {
@@ -87,7 +89,7 @@ const readSetup = oncePerCall(async (call: ServerCall): Promise<Reading<Omit<Ser
   const hasRemote = syncJobs.some(({ source, target }) => source.remote !== undefined || target.remote !== undefined);
   const remotes = hasRemote ? await attempt({}, () => readRemotes(call)) : withGaps([]);
   const setup = { ...identity, rights, datastores, syncJobs, tapeJobs: tape.data ?? [], remotes: remotes.data ?? [] };
-  return withGaps(setup, sync, tape, remotes);
+  return withGaps({ ...setup, areSyncJobsUnread: sync.data === undefined }, sync, tape, remotes);
 });
 
 /** A server with the groups of some of its places. `listed` names those places, and `complete` the ones listed in full. */

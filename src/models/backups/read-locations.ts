@@ -6,7 +6,7 @@
  * in `readings`. Without such a token, both are.
  */
 
-import { attemptReading } from '../../api/attempt.ts';
+import { attempt, attemptReading } from '../../api/attempt.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { textOf } from '../../api/lenient.ts';
 import { type Reading, type ReadProblem, withGaps } from '../../api/reading.ts';
@@ -26,7 +26,7 @@ export type ListedCopies = Reading<readonly BackupCopy[]> & Pick<BackupList, 'is
 export interface SearchedStorages {
   /** What the configured backup servers hold. The storages that they list are in neither of the lists below. */
   readonly listing: ServerListing | undefined;
-  /** The storages that the cluster was asked about; `reading` is undefined if it didn't answer. */
+  /** The storages that the cluster was asked about; `reading` is undefined if it came to no request. */
   readonly readings: readonly { readonly place: StorageLocation; readonly reading: ListedCopies | undefined }[];
   /** The storages that the cluster can't reach. */
   readonly unreachable: readonly ReadProblem[];
@@ -44,14 +44,17 @@ export async function readLocations(
   guest?: GuestId,
 ): Promise<Reading<SearchedStorages>> {
   const pendingListing = readServerListing(call);
+  // Without the privileges, nothing shows whether a list is complete. No storage is asked then, and none is blamed.
+  const privileges = attempt({}, call.rights.listed);
   // Only a storage on a backup server has to wait for the servers' listing. The others are read at once.
   const readUnlessServerLists = async (place: StorageLocation): Promise<ListedCopies | undefined> => {
     if (place.plugin === 'pbs' && isListedByServer((await pendingListing).data, place.storage)) return undefined;
-    return readLocation(call, place, guest);
+    return (await privileges).data && readLocation(call, place, guest);
   };
-  const [{ data: listing, ...gaps }, clusterLists] = await Promise.all([
+  const [{ data: listing, ...gaps }, clusterLists, privilegeGaps] = await Promise.all([
     pendingListing.then((reading) => addGroupSharing(call, reading)),
     fanOut(call, places, ({ node, storage }) => ({ node, storage }), readUnlessServerLists),
+    privileges,
   ]);
   const readingByPlace = new Map(clusterLists.results.map(({ item, data }) => [item, data]));
   const searched: SearchedStorages = {
@@ -61,7 +64,7 @@ export async function readLocations(
       .map((place) => ({ place, reading: readingByPlace.get(place) })),
     unreachable: unreachable.filter(({ where }) => !isListedByServer(listing, where.storage)),
   };
-  return withGaps(searched, gaps, clusterLists.gaps);
+  return withGaps(searched, gaps, clusterLists.gaps, privilegeGaps);
 }
 
 /** Adds to the listing which guests' backups lie in a place to which another cluster backs up the same VMID. */

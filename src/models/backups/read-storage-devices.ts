@@ -6,6 +6,9 @@
  */
 
 import { attempt, attemptReading } from '../../api/attempt.ts';
+import { isFailure } from '../../api/errors.ts';
+import { problemGaps } from '../../api/make-gaps.ts';
+import { complete, gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type ClaimedDevice, claimedDevices, hostAddressOf } from '../../pve/guests/claimed-devices.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
@@ -21,20 +24,20 @@ export interface StorageDevices {
 }
 
 /** Source: GET /nodes/{node}/hardware/pci (Sys.Audit on /) and /cluster/mapping/pci, only for a VM with a PCI device. */
-export async function readStorageDevices(call: Call, { node }: Guest, config: GuestConfig): Promise<StorageDevices> {
+export async function readStorageDevices(call: Call, { node }: Guest, config: GuestConfig): Promise<Reading<StorageDevices>> {
   const claims = claimedDevices(config).filter(({ key }) => key.startsWith('hostpci'));
-  if (claims.length === 0) return { keys: [], areAllKnown: true };
+  if (claims.length === 0) return complete({ keys: [], areAllKnown: true });
   const usesMapping = claims.some(({ mapping }) => mapping !== undefined);
-  const [{ data: nodeDevices = [] }, mappings] = await Promise.all([
-    attempt({ node }, () => readPciDevices(call, node)),
-    usesMapping ? attemptReading(() => readMappings(call, ['pci'])) : undefined,
-  ]);
-  const entries = (mappings?.data ?? []).filter((entry) => entry.node === node);
-  const passed = claims.map((claim) => ({ key: claim.key, devices: devicesOf(claim, entries, nodeDevices) }));
-  return {
-    keys: passed.filter(({ devices }) => devices.some(({ kind }) => kind === 'storage')).map(({ key }) => key),
-    areAllKnown: passed.every(({ devices }) => devices.length > 0),
-  };
+  const { data, problems } = await gather({
+    devices: attempt({ node }, () => readPciDevices(call, node)),
+    mappings: usesMapping ? attemptReading(() => readMappings(call, ['pci'])) : NOT_ASKED,
+  });
+  const entries = (data.mappings ?? []).filter((entry) => entry.node === node);
+  const passed = claims.map((claim) => ({ key: claim.key, devices: devicesOf(claim, entries, data.devices ?? []) }));
+  const keys = passed.filter(({ devices }) => devices.some(({ kind }) => kind === 'storage')).map(({ key }) => key);
+  // What the token or the release can't list is missing on any day. `areAllKnown` alone says that.
+  const failures = problemGaps(problems.filter(({ kind }) => isFailure(kind)));
+  return withGaps({ keys, areAllKnown: passed.every(({ devices }) => devices.length > 0) }, failures);
 }
 
 /** An address such as `01:00` stands for all functions of a card, and a mapping can have several cards on one node. */

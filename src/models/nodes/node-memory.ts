@@ -33,7 +33,7 @@ export function nodeMemory(
 /** If guests leave this share of a node's memory unexplained, a ZFS cache of unknown size is the likely reason. */
 const LIKELY_CACHE_SHARE = 0.25;
 
-/** For a node with ZFS: whether its memory only looks short, because the size of the cache is unknown. */
+/** If the node has ZFS: whether its memory only looks short, because the size of the cache is unknown. */
 export function isLikelyCache(node: string, { used, total, cache }: NodeMemory, guests: readonly Guest[]): boolean {
   return cache === undefined && guests.length > 0 && (used - memoryClaimedOn(node, guests)) / total >= LIKELY_CACHE_SHARE;
 }
@@ -42,12 +42,18 @@ export function hasZfs(node: string, storages: Inventory['storages']): boolean {
   return storages.some((row) => row.node === node && row.plugin === 'zfspool');
 }
 
-/** The nodes whose ZFS cache is worth a request: those with a ZFS storage, and those whose storages the token can't see. */
-export function nodesWithZfs({ nodes, storages }: Inventory): readonly string[] {
-  const mayHaveZfs = (node: string): boolean => hasZfs(node, storages) || storages.every((row) => row.node !== node);
-  return nodes
-    .filter(({ node, status, hasMetrics }) => status === 'online' && hasMetrics && mayHaveZfs(node))
-    .map(({ node }) => node);
+/**
+ * The nodes whose ZFS cache is worth a request: those with a ZFS storage, those whose storages the token can't see, and those
+ * with memory that their guests don't explain. A pool can lie under a directory storage.
+ */
+export function nodesWithZfs({ nodes, storages, guests }: Inventory): readonly string[] {
+  const mayHaveZfs = (host: Node): boolean => {
+    const { node } = host;
+    if (hasZfs(node, storages) || storages.every((row) => row.node !== node)) return true;
+    const memory = nodeMemory(host, undefined);
+    return memory !== undefined && isLikelyCache(node, memory, guests);
+  };
+  return nodes.filter((host) => host.status === 'online' && host.hasMetrics && mayHaveZfs(host)).map(({ node }) => node);
 }
 
 /**

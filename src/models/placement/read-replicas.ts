@@ -1,7 +1,7 @@
 /** Reads the replication jobs for the placement model, and gives each its verdict. */
 
 import { attemptReading } from '../../api/attempt.ts';
-import { coverageOf, type Reading, withGaps } from '../../api/reading.ts';
+import { coverageOf, type Reading, ranOutOfTime, withGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readUnsyncedRecoveries, withRecoveries } from '../../pve/ha/read-recoveries.ts';
@@ -28,8 +28,9 @@ export async function readReplicas(
   const onlyNode = nodes.length === 1 ? nodes[0] : undefined;
   const { data, ...gaps } = await attemptReading(() => readReplication(call, inventory, onlyNode));
   // The cluster and the nodes both list the jobs, so they are unknown only if both reads failed.
-  const failedSources = new Set(gaps.problems.map(({ where }) => (where.node === undefined ? 'cluster' : 'node')));
-  if (data === undefined || failedSources.size === 2) return withGaps({ replicas: undefined }, gaps);
+  const lacksClusterList = gaps.problems.some(({ where }) => where.node === undefined);
+  const lacksNodeList = gaps.problems.some(({ where }) => where.node !== undefined) || ranOutOfTime(gaps);
+  if (data === undefined || (lacksClusterList && lacksNodeList)) return withGaps({ replicas: undefined }, gaps);
 
   // Only its log can show that a job which failed during its target's reboot had another reason.
   const doubtfulJobs = jobsOf(moving, data.jobs).filter(failedInTargetsReboot).filter(failsVaguely);

@@ -66,16 +66,23 @@ describe('interpreting error responses', () => {
     [
       '595 for the entry node itself',
       '/cluster/status',
-      answer(595, 'Connection refused'),
+      { ...answer(595, 'Connection refused'), withoutDaemon: 'pve9' },
       'node-unreachable',
-      /^pvedaemon on pve9:8006 is not responding \(Connection refused\)/,
+      /^pvedaemon on pve9 is not responding \(Connection refused\)/,
     ],
     [
-      'guest history is served by the entry node, wherever the guest runs',
+      "guest history is served by the entry node, so the guest's node isn't blamed",
       '/nodes/{node}/qemu/{vmid}/rrddata',
       answer(595, 'Connection refused'),
-      'node-unreachable',
-      /^pvedaemon on pve9:8006 is not responding/,
+      'upstream',
+      /^pve9:8006 got no answer/,
+    ],
+    [
+      '596 while the daemon answers',
+      '/cluster/backup',
+      answer(596, 'Connection timed out'),
+      'timeout',
+      /^pve9:8006 got no answer/,
     ],
     [
       '595 for another node',

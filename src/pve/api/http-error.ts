@@ -147,16 +147,20 @@ export function isAgentSilent(thrown: unknown): boolean {
  */
 function relayError(
   node: string | undefined,
-  { host, withoutDaemon: nodeWithoutDaemon }: HostResponse,
+  { host, withoutDaemon: down }: HostResponse,
   params: Params,
   detail: Detail,
 ): ApiError {
   const apiMessage = detail.reason;
   const why = apiMessage === '' ? '' : phrase` (${markVariables(apiMessage, params)})`;
-  if (node === undefined || nodeWithoutDaemon !== undefined) {
-    const down = nodeWithoutDaemon ?? host;
+  if (down !== undefined)
     return new ApiError('node-unreachable', phrase`${daemonDownText(down)}${why}.`, { ...detail, outage: daemonDown(down) });
-  }
+  if (node === undefined)
+    return new ApiError(
+      detail.status === 595 ? 'upstream' : 'timeout',
+      phrase`${host} got no answer to this request${why}.`,
+      detail,
+    );
   const name = variable('node', node);
   const unreachable = (message: Words, hint?: string): ApiError =>
     new ApiError('node-unreachable', message, { ...detail, hint, outage: silentNode(node) });

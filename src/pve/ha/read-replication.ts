@@ -1,3 +1,4 @@
+import { min } from 'd3-array';
 import { lineOf } from '../../answer/shown-text.ts';
 import { attempt } from '../../api/attempt.ts';
 import { toApiError } from '../../api/errors.ts';
@@ -67,6 +68,8 @@ export interface ReplicationReading {
   readonly jobs: readonly Replication[];
   /** The cluster's clock minus ours, in milliseconds. */
   readonly clockOffset: number;
+  /** When the states were read, in epoch milliseconds. A slow report judges them minutes later, when a job would seem late. */
+  readonly readAtMs?: number;
 }
 
 /**
@@ -89,6 +92,7 @@ export async function readReplication(
     {
       jobs: (await toReplications(call, wanted, inventory)).sort((a, b) => byText(a.job.id, b.job.id)),
       clockOffset: nodeStates.data[0]?.clockOffset ?? 0,
+      readAtMs: min(nodeStates.data, ({ at }) => at),
     },
     configured,
     nodeStates,
@@ -152,6 +156,7 @@ interface NodeStates {
   readonly node: string;
   readonly rows: readonly Raw[];
   readonly clockOffset: number | undefined;
+  readonly at: number;
 }
 
 /**
@@ -160,8 +165,8 @@ interface NodeStates {
  */
 async function readStates(call: Call, nodes: readonly string[], jobs: readonly ReplicationJob[]): Promise<Reading<NodeStates[]>> {
   const read = async (node: string, guest?: number): Promise<NodeStates> => {
-    const { data, clockOffset } = await call.get('/nodes/{node}/replication', { node }, { guest });
-    return { node, rows: listOf(data, 'replication jobs'), clockOffset };
+    const { data, clockOffset, at } = await call.get('/nodes/{node}/replication', { node }, { guest });
+    return { node, rows: listOf(data, 'replication jobs'), clockOffset, at };
   };
   const guestsOn = (node: string) => [...new Set(jobs.flatMap(({ source, vmid }) => (source === node ? (vmid ?? []) : [])))];
   const perNode = await eachNode(call, nodes, (_, node) =>

@@ -57,9 +57,10 @@ export function tokenLines(access: TokenAccess) {
   const isCore = ({ reads }: AreaAccess) => reads.some(({ read }) => read.kind === 'core');
   const coreAreas = access.areas.filter(isCore);
   const limitedAreas = coreAreas.filter((area) => area.lacks.length > 0).map((area) => area.area);
+  const subject = coreAreas.some(({ sees }) => sees === 'unknown') ? 'As far as could be checked, it' : 'It';
   const visibility =
     limitedAreas.length === 0
-      ? 'It can read everything that the PVEAuditor role can'
+      ? `${subject} can read everything that the PVEAuditor role can`
       : `It lacks full read access to ${limitedAreas.length} of ${coreAreas.length} areas: ${inSentence(limitedAreas, 'and', 3)}`;
   const optionalAreas = access.areas
     .filter((area) => !isCore(area) && area.sees !== 'all')
@@ -79,5 +80,6 @@ function countWritePrivileges({ excess }: TokenAccess): number {
 function writeText(access: TokenAccess): string {
   const writeCount = countWritePrivileges(access);
   if (writeCount > 0) return `is not read-only: ${writeCount} of its privileges ${writeCount === 1 ? 'allows' : 'allow'} changes`;
+  if (access.canWrite === undefined) return "may not be read-only: some of its privileges weren't read";
   return access.holdsAny ? 'is read-only' : 'has no privileges';
 }

@@ -1,6 +1,7 @@
 /**
  * Reports that a health check couldn't use the journal at all, so that its answer doesn't read as if the journal had been
- * searched. As a rule, the last line, "Not checked", says so. If `check=` names a check of the journal, the headline does.
+ * searched. As a rule, the last line, "Not checked", says so. The headline does if `check=` names a check of the journal, and an
+ * all-clear does if the settings have switched the journal off.
  */
 
 import { notCheckedGaps, unreadGaps } from '../../api/make-gaps.ts';
@@ -21,6 +22,12 @@ export function requiredJournalGaps(args: CheckSelection, checks: readonly Check
   const why = whyNoJournal(examination);
   const namesJournalCheck = namesChecks(args) && checks.some(({ needs }) => needs.includes('journal'));
   return namesJournalCheck && why !== undefined ? unreadGaps(true, `the journal wasn't read, as ${why}`) : undefined;
+}
+
+/** The setting is about quotes, so its owner may not expect that it hides a degraded RAID array. */
+export function journalCaveat(call: Call, examination: Examination): string | undefined {
+  const why = whyNoJournal(examination);
+  return call.journal === 'switched-off' && why !== undefined ? `The journal wasn't read, as ${why}` : undefined;
 }
 
 /** Adds the journal to the line "Not checked", if it couldn't be read. */

@@ -172,3 +172,9 @@ describe("where devices aren't examined, the state stays and one note says so:",
     });
   });
 });
+
+test('a list of PCI devices that fails is a gap', async () => {
+  const lab = labWith({ hostpci0: '0000:01:00.0' });
+  lab.fails = ({ template }) => (template === PCI ? { status: 500, reason: 'it broke', body: '', host: 'server' } : undefined);
+  expect(await coverageOf(lab, {})).toMatchObject({ coverage: 'partial', problems: [{ kind: 'upstream' }] });
+});

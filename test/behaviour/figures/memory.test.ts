@@ -52,13 +52,16 @@ describe('the ZFS cache', () => {
     expect(await notesAbout('ZFS cache', lab, 'check_capacity', { node: 'pve2' })).toEqual([expect.not.stringContaining('pve1')]);
   });
 
-  test("list_nodes reads it only for a node with ZFS, and only if it shows the node's memory", async () => {
+  test("list_nodes reads it only for a node that may have one, and only if it shows the node's memory", async () => {
     const histories = async (lab, args) =>
       (await lab.ask('list_nodes', args)).sent.filter(({ path }) => path.endsWith('/rrddata'));
     const lab = labUsing(56, 48);
     expect(await histories(lab, {})).toHaveLength(1);
     expect(await histories(lab, { fields: ['node', 'kernel'] })).toEqual([]);
     lab.storages = lab.storages.filter(({ type }) => type !== 'zfspool');
+    // A pool can lie under a directory storage, which shows in memory that no guest explains.
+    expect(await histories(lab, {})).toHaveLength(1);
+    lab.addGuest(101, { row: { maxmem: 48 * GIB } });
     expect(await histories(lab, {})).toEqual([]);
   });
 

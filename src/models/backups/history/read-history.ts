@@ -17,8 +17,9 @@ import { shortList } from '../../../answer/units.ts';
 import { attempt, attemptPart, attemptReading } from '../../../api/attempt.ts';
 import { withTimeoutUnlessReport } from '../../../api/call.ts';
 import { oncePerCall } from '../../../api/call-cache.ts';
+import { isFailure } from '../../../api/errors.ts';
 import { lateGaps } from '../../../api/fan-out.ts';
-import { truncationGaps } from '../../../api/make-gaps.ts';
+import { problemGaps, truncationGaps } from '../../../api/make-gaps.ts';
 import { complete, type Gaps, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../../api/reading.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import { MAX_BACKUP_LINES, readBackupLog, type TaskRecord } from '../../../pve/backups/read-backup-log.ts';
@@ -108,7 +109,6 @@ async function readSources(
   // A guest may have migrated from a node that is offline or isn't asked. If that matters (`followsMoves`), the cluster's own
   // list of tasks stands in for that node's.
   const needsClusterTasks = hasUnaskedNodes && query.followsMoves;
-  // The gaps of the jobs and the storages are dropped here, because the answers that rest on them report those themselves.
   const [jobs, definitions, clusterTasks, lists] = await Promise.all([
     attemptReading(() => readVisibleJobs(call, inventory)),
     attemptReading(() => readStorageDefinitions(call)),
@@ -126,6 +126,8 @@ async function readSources(
     { ...settings, now: call.now() / 1000, tasks, listedSince, records: new Map() },
     ...lists.filter(({ node }) => requiredNodes.includes(node)),
     clusterTasks,
+    // The jobs and storages decide which logs are read. What is hidden of them is left to the answers that show them.
+    problemGaps([...jobs.problems, ...definitions.problems].filter(({ kind }) => isFailure(kind))),
     truncationGaps(unreadOptionalNodes.length > 0, unreadText, `${unreadText} were not read`),
   );
 }
