@@ -55,6 +55,7 @@ function sortEarlierFindings({ runs, statusOf, noLongerListed }: History): Earli
     possibleCauses: earlier.filter(canExplainAlarms),
     notSeenLastTime,
     goneToday: gone,
+    uncheckedToday: gone.filter((old) => statusOf(old).state === 'not checked'),
     lacksOptionalData: (old) => statusOf(old).why === 'in doubt',
     openUntilNewerBackup: gone.filter((old) => statusOf(old).why === 'only logs'),
   };
