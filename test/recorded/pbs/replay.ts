@@ -149,27 +149,35 @@ export interface RecordedServer extends Pick<Harness, 'call'> {
   reader(): ServerCall;
 }
 
+/** The recorded server's address. */
+export const PBS_CONNECTION = {
+  name: 'pbs',
+  urls: ['https://pbs1.example.test:8007'],
+  tls: { verify: true, fingerprints: [PBS_FINGERPRINT] },
+  timeoutMs: 10_000,
+};
+
+/** Returns the response to a URL, without its time. */
+export function respondAs(token: PbsToken, url: string, change?: RecordedServerOptions['change']) {
+  const { pathname, searchParams } = new URL(url);
+  const path = decodeURIComponent(pathname).replace('/api2/json', '');
+  const usual = reply(token, path, searchParams);
+  const { status = 200, error, data, total } = change?.(path, structuredClone(usual), searchParams) ?? usual;
+  return { status, reason: '', contentType: 'application/json', body: error ?? JSON.stringify({ data, total }) };
+}
+
 export function openRecordedServer(token: PbsToken = 'auditplus', options: RecordedServerOptions = {}): RecordedServer {
-  const { name = 'pbs', url = 'https://pbs1.example.test:8007', now = () => PBS_AT * 1000, health, change } = options;
+  const { name = 'pbs', url = PBS_CONNECTION.urls[0], now = () => PBS_AT * 1000, health, change } = options;
   const requests: string[] = [];
   const open: OpenSender = () => ({
     async get(target) {
-      const { pathname, search, searchParams } = new URL(target);
-      const path = decodeURIComponent(pathname).replace('/api2/json', '');
-      requests.push(path + decodeURIComponent(search));
-      const usual = reply(token, path, searchParams);
-      const { status = 200, error, data, total } = change?.(path, structuredClone(usual), searchParams) ?? usual;
-      return {
-        status,
-        reason: '',
-        contentType: 'application/json',
-        body: error ?? JSON.stringify({ data, total }),
-        serverTime: now(),
-      };
+      const { pathname, search } = new URL(target);
+      requests.push(decodeURIComponent(pathname + search).replace('/api2/json', ''));
+      return { ...respondAs(token, target, change), serverTime: now() };
     },
     close: async () => undefined,
   });
-  const settings = { name, urls: [url], tls: { verify: true, fingerprints: [PBS_FINGERPRINT] }, timeoutMs: 10_000 };
+  const settings = { ...PBS_CONNECTION, name, urls: [url] };
   const session = createSession(
     createConnection(pbs, settings, clockShowing(now), open),
     PBS_TOKENS[token],

@@ -1,0 +1,75 @@
+/** What the sweeps can't show: two failures at once, real news during an outage, and how long a finding waits. */
+import { describe, expect, test } from 'vitest';
+import { CHECK } from '../../../src/findings/check-ids.ts';
+import { BAD_NEWS } from '../../../src/report/compare/classify-changes.ts';
+import { HomeLab } from '../../support/home-lab.ts';
+import { ReportWorld } from '../../support/report-world.ts';
+import { readReport, reportOn } from './judge-mornings.ts';
+import { simulated } from './scenes.ts';
+import { ask } from './sweeps.ts';
+
+const scene = await simulated();
+const REFUSED = { status: 595, reason: 'Connection refused', contentType: 'application/json', body: '{"data":null}' };
+
+test('with pve2 refusing, a slow list of disks on pve1 blames only pve2', async () => {
+  const get = async (isServer, url, token) => (/\/nodes\/pve2\/|node=pve2/.test(url) ? REFUSED : scene.get(isServer, url, token));
+  for (const ms of [4000, 6000]) {
+    const { result } = await readReport(
+      { ...scene, get },
+      { kind: 'is slow', ms, node: 'pve1', endpoint: '/nodes/{node}/disks/list' },
+    );
+    const { nodeOutages, unreadablePlaces } = reportOn(0, scene, result).news.saved;
+    expect(nodeOutages).toEqual([expect.stringContaining('pve2')]);
+    expect(unreadablePlaces).not.toContain('node pve1');
+  }
+});
+
+test("when time runs out, a replication job isn't said to be hidden", async () => {
+  const { result } = await ask(scene, 'list_replication', { job: '131-0' }, { kind: 'deadline', after: 1 });
+  expect(result.structured).toMatchObject({ coverage: 'partial', jobs: [], summary: expect.stringMatching(/^Can't tell/) });
+});
+
+describe('a NAS that holds the backups of a script is off', () => {
+  async function worldWithScript() {
+    const world = new ReportWorld();
+    world.jobs = [];
+    world.archives = [];
+    world.tasks = [];
+    const badNews = async () => {
+      const { comparison } = await world.morning();
+      return comparison.changes.filter(({ kind }) => BAD_NEWS.includes(kind)).map(({ finding }) => finding.check);
+    };
+    for (let day = 0; day < 3; day += 1) {
+      for (const guest of world.guests) world.backUpNow(guest, world.nas);
+      await world.morning();
+    }
+    world.nas.state = 'dead';
+    return { world, badNews };
+  }
+
+  test('the lack of a job becomes an alarm only after nine days', async () => {
+    const { badNews } = await worldWithScript();
+    const days = [];
+    for (let day = 1; day <= 12; day += 1) if ((await badNews()).includes(CHECK.noBackupJob)) days.push(day);
+    expect(days).toEqual([9]);
+  });
+
+  test('another fault is news at once', async () => {
+    const { world, badNews } = await worldWithScript();
+    await badNews();
+    world.addJob('new', world.nas);
+    expect(await badNews()).toContain(CHECK.backupTargetUnavailable);
+  });
+});
+
+test.each(['check_health', 'get_cluster_overview'])(
+  'without log excerpts, the all-clear of %s names the journal',
+  async (tool) => {
+    const lab = new HomeLab();
+    const usual = await lab.ask(tool, {}, { form: 'structured' });
+    const { text, structured } = await lab.ask(tool, {}, { form: 'structured', logExcerpts: false });
+    expect(usual.structured.summary).not.toContain('journal');
+    expect(structured.summary, text).toContain("The journal wasn't read");
+    expect(structured.unexpected_gaps).toEqual([]);
+  },
+);

@@ -1,0 +1,176 @@
+/** Compares the answer that a call got during an illness with its usual one. */
+import { CHECK } from '../../../src/findings/check-ids.ts';
+import type { ToolOutcome } from '../../../src/toolkit/run-tool.ts';
+import { hits, type Illness, isAboutFailure, type Outcome, type Request } from './illness.ts';
+
+/**
+ * What each tool is about, besides the inventory. It may fail if it got no response to one of these. A list that Proxmox filters
+ * silently needs the privileges too, and a request that can hang needs its node's status.
+ */
+const MAIN_DATA: Readonly<Record<string, readonly RegExp[]>> = {
+  check_token_access: [/json\/version/, /\/permissions$/],
+  explain_firewall_path: [/\d\/(?:config|pending)/],
+  get_backup_server: [/\/admin\/datastore$/],
+  get_ceph_status: [/\/ceph\/status/],
+  get_firewall_rules: [/\/firewall\/rules/, /\/sdn\/vnets(?:\?|$)/],
+  get_guest_config: [/\d\/config/],
+  get_guest_network: [/\d\/(?:config|pending)/],
+  get_metrics: [/rrddata.*AVERAGE/],
+  get_node_log: [/\/(?:journal|syslog|log)\b/, /firewall\/log.*start=[1-9]/],
+  get_task: [/UPID.*\/status/],
+  list_backup_jobs: [/\/cluster\/backup$/],
+  list_backup_server_tasks: [/\/tasks\?/, /\/log\b/],
+  list_backup_snapshots: [/\/permissions$/, /\/admin\/datastore$/],
+  list_ceph_osds: [/\/ceph\/osd$/],
+  list_certificates: [/\/certificates\//],
+  list_hardware: [/\/hardware\//],
+  list_node_disks: [/\/disks\/list/, /\/disks\/smart/, /\/nodes\/[^/]+\/status/],
+  list_node_network: [/\/network$/],
+  list_pools: [/\/pools$/, /\/pools[/?]/],
+  list_recent_tasks: [/\/nodes\/.*\/tasks\?/],
+  list_snapshots: [/\/snapshot$/],
+  list_storage_content: [
+    /json\/storage$/,
+    /\/permissions$/,
+    /\/permissions\?/,
+    /\/(?:content|prunebackups)/,
+    /\/nodes\/[^/]+\/status/,
+  ],
+  list_updates: [/\/apt\//],
+  review_access: [/\/permissions$/],
+};
+
+/** Only all nodes together show that Ceph isn't set up, so these tools need every response. */
+const ASKS_EACH_NODE = ['get_ceph_status', 'list_ceph_osds'];
+
+/** The columns that hold a verdict, whichever tool has them. */
+const VERDICT =
+  /\.(?:state|status|backup_state|last_result|action|safe|ready|fits|all_clear|can_write|sees|verdict|live|offline|recovery|quorum|health|gc|result)$/;
+/** The values that a verdict may take in place of its usual one. */
+const CANT_TELL = /^(?:unknown|can't tell|hidden|unreachable|unread|unseen|unconfirmed|not checked)/;
+/** The keys for scripts that say "yes", or else "no or can't tell". */
+const NEEDS_EVIDENCE = /\.(?:ready|all_clear)$/;
+/** Whether a verdict that has changed is still true, by the usual answer's cells for its row. */
+const STILL_TRUE = {
+  // Proxmox lists a storage as available although the checks find that its writes fail. Like any finding, that can be missed.
+  available: (cell) => ['impaired', 'unwritable'].includes(cell('state')),
+  // A guest's state is the worst that is known of it.
+  incomplete: (cell) => cell('state') === 'doubtful' || cell('backup_state') === 'doubtful',
+  stale: (cell) => cell('state') === 'no-job',
+  // Its job has left no recent backup either way. The row says that there may be one on the storage that wasn't read.
+  'no-usable-backup-found': (cell) => cell('state') === 'stale' || cell('backup_state') === 'stale',
+};
+/** What a backup server's datastore and its jobs are called if the datastore answers with an error. */
+const OF_FAILED_DATASTORE = ['error', 'cannot-start'];
+const RANKS = ['info', 'warning', 'critical'];
+
+/** What an answer says about its own gaps. */
+const ABOUT_GAPS = ['unexpected_gaps', 'coverage', 'coverage_why', 'problems', 'hidden', 'incomplete_checks'];
+const NAMES_GAP =
+  /couldn't (?:read|check|be)|can't (?:tell|see|be confirmed)|could be (?:read|checked)|incomplete|limited view|ran out/i;
+const NAMES_OUTAGE = /offline|respond|reach|out of date|quorum|unknown|unanswered|(?:n't| not) (?:be )?read/i;
+
+type Call = Outcome<ToolOutcome>;
+
+/** Returns each cell of an answer, by names such as `guests[100 pve1].state`. A finding has one cell for each of its objects. */
+function cellsOf({ summary, notes, next, redacted, ...sections }): ReadonlyMap<string, unknown> {
+  const cells = new Map();
+  for (const [name, section] of Object.entries(sections)) {
+    if (ABOUT_GAPS.includes(name) || typeof section !== 'object') continue;
+    const rows = Array.isArray(section) ? section : [section];
+    const names = rows.map((row) => (row === section ? name : `${name}[${Object.values(row)[0]} ${row.node ?? ''}]`));
+    rows.forEach((row, index) => {
+      const isFinding = /^P(?:VE|BS)-/.test(row.id) && row.severity !== undefined;
+      const isUnique = names.indexOf(names[index]) === names.lastIndexOf(names[index]);
+      if (isFinding) for (const on of [row.on ?? ''].flat()) addFinding(cells, `${name}[${row.id} ${on.split(' ')[0]}]`, on, row);
+      else if (isUnique) for (const [column, value] of Object.entries(row)) cells.set(`${names[index]}.${column}`, value);
+    });
+  }
+  return cells;
+}
+
+function addFinding(
+  cells,
+  name: string,
+  on: string,
+  { id, severity, evidence = '', caused_by: causes = [], related, leads_to: effects },
+): void {
+  const finding = {
+    id,
+    on,
+    causes,
+    related: [related, effects],
+    rank: RANKS.indexOf(severity),
+    isInDoubt: /couldn't read|either end may/.test(evidence),
+  };
+  const other = cells.get(name);
+  cells.set(name, { ...(other?.rank >= finding.rank ? other : finding), related: [other?.related, finding.related] });
+}
+
+/** Whether the call failed although it had its main data, or although the illness didn't touch that. */
+function isLost(tool: string, illness: Illness, usual: Call, ill: Call): boolean {
+  const isOfAllRequests = illness.kind === 'deadline' || illness.kind === 'is slow';
+  return [/\/cluster\/resources/, ...(MAIN_DATA[tool] ?? [])].every((pattern) => {
+    const isMain = ({ url }: Request): boolean => pattern.test(url);
+    const isTouched = usual.answered.some((request) => isMain(request) && (isOfAllRequests || hits(illness, request)));
+    const needed = ASKS_EACH_NODE.includes(tool) ? usual.answered.filter(isMain).length : 1;
+    return !isTouched || ill.answered.filter(isMain).length >= needed;
+  });
+}
+
+function falseVerdicts(illness: Illness, usual, ill): readonly string[] {
+  return [...ill].flatMap(([name, value]) => {
+    const before = usual.get(name);
+    if (value?.rank !== undefined) {
+      const isRaised = value.rank > (before?.rank ?? 0);
+      const isExplained = value.isInDoubt || [value.id, ...value.causes].some((id) => isAboutFailure(id, illness));
+      const wasFolded = before === undefined && [...usual.values()].some((other) => String(other?.related).includes(value.on));
+      return isRaised && !isExplained && !wasFolded ? `${name} becomes ${RANKS[value.rank]}` : [];
+    }
+    if (!VERDICT.test(name) || before === undefined || CANT_TELL.test(value)) return [];
+    if (NEEDS_EVIDENCE.test(name) && value === false) return [];
+    if (STILL_TRUE[value]?.((column) => usual.get(name.replace(/\w+$/, column)))) return [];
+    if (OF_FAILED_DATASTORE.includes(value) && isAboutFailure(CHECK.datastoreUnusable, illness)) return [];
+    const [was, is] = [before, value].map((verdict) => String(verdict).split(/[,:;]/)[0]);
+    return was === is ? [] : `${name} changes from ${was} to ${is}`;
+  });
+}
+
+/** Lists the cells that have changed or gone. Figures move with the time, and a finding's evidence can do without a detail. */
+function changedCells(usual, ill): readonly string[] {
+  const wordsOf = (value) => JSON.stringify(value?.rank ?? value)?.replace(/\d[\d.]*/g, '');
+  return [...usual.keys()].filter(
+    (name) => !name.endsWith('.current_state') && wordsOf(usual.get(name)) !== wordsOf(ill.get(name)),
+  );
+}
+
+/** Returns what is wrong with the answer. */
+export function judgeAnswer(tool: string, illness: Illness, usual: Call, ill: Call): readonly string[] {
+  const { isError, errorKind, text, structured: answer, viewData } = ill.result;
+  if (errorKind === 'internal' || errorKind === 'cancelled' || text.includes('Internal error')) return [`crashes: ${text}`];
+  if (isError) return isLost(tool, illness, usual, ill) ? [`loses its answer: ${text.split('\n')[0]}`] : [];
+
+  const [usualCells, cells] = [usual.result.structured, answer].map(cellsOf);
+  const firstLine = viewData.headline ?? viewData.summary;
+  const hasGaps = answer.unexpected_gaps.length > 0;
+  const gapsOf = (one) => JSON.stringify(ABOUT_GAPS.map((key) => one[key]));
+  const hasNewGaps = hasGaps && gapsOf(answer) !== gapsOf(usual.result.structured);
+  const wrong = [
+    answer.verdict?.all_clear && hasGaps && 'gives an all-clear despite a gap',
+    !hasGaps && NAMES_GAP.test(firstLine) && `has no unexpected gap, but says: ${firstLine}`,
+    hasNewGaps &&
+      illness.kind !== 'is refused' &&
+      !NAMES_GAP.test(firstLine) &&
+      !NAMES_OUTAGE.test(firstLine) &&
+      `has a gap, but says: ${firstLine}`,
+  ].filter(Boolean);
+  // What is off is a fact about the cluster, which may change any verdict. So is a refusal, for the tool that reports those.
+  if (illness.kind === 'is off' || (illness.kind === 'is refused' && tool === 'check_token_access')) return wrong;
+
+  // A release may close a list on purpose. A note then says how it was done without.
+  const hasNewNote = illness.kind === 'is refused' && answer.notes?.length > (usual.result.structured.notes?.length ?? 0);
+  const admitsLoss =
+    hasNewNote || gapsOf(answer) !== gapsOf(usual.result.structured) || [...cells.values()].some((cell) => cell?.isInDoubt);
+  const silentChanges = admitsLoss ? [] : changedCells(usualCells, cells).slice(0, 1);
+  return [...wrong, ...silentChanges.map((name) => `${name} changes in silence`), ...falseVerdicts(illness, usualCells, cells)];
+}
