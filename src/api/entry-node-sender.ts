@@ -65,7 +65,7 @@ export function createEntryNodeSender(
   /** In-flight and recent node checks. */
   const nodeStates = new Map<string, Promise<State>>();
   /** The node's name behind each URL, once it has been read. */
-  const entryNodeNames = new Map<number, string>();
+  const nameLookups = new Map<number, { readonly name: Promise<string | undefined>; validUntil: number }>();
   const checkAfterMs = Math.min(LIMIT_MS.beforeNodeCheck, timeoutMs * MAX_TIMEOUT_SHARE.beforeNodeCheck);
   const nodeCheckMs = Math.min(LIMIT_MS.nodeCheck, timeoutMs * MAX_TIMEOUT_SHARE.nodeCheck);
 
@@ -196,15 +196,21 @@ export function createEntryNodeSender(
     return (await checkNode(index, allowedPath(product, relay.daemonPath, { node }), request)) === 'silent' ? node : undefined;
   }
 
-  async function readEntryNodeName({ entryName }: Relay, index: number, request: ApiRequest): Promise<string | undefined> {
-    if (!entryNodeNames.has(index)) {
+  /** Like any request that has failed, this one isn't repeated within a call's time. */
+  function readEntryNodeName({ entryName }: Relay, index: number, request: ApiRequest): Promise<string | undefined> {
+    const last = nameLookups.get(index);
+    if (last !== undefined && clock.now() < last.validUntil) return last.name;
+    async function ask(): Promise<string | undefined> {
+      if (request.path === entryName.path) return undefined;
       const signal = new AbortController().signal;
-      const pathAndQuery = allowedPath(product, entryName.path);
-      const received = await send(index, { ...request, pathAndQuery, signal }, nodeCheckMs);
+      const received = await send(index, { ...request, pathAndQuery: allowedPath(product, entryName.path), signal }, nodeCheckMs);
       const name = received instanceof TransportError ? undefined : entryName.nameIn(parseData(received.body));
-      if (name !== undefined) entryNodeNames.set(index, name);
+      if (name !== undefined) lookup.validUntil = Number.POSITIVE_INFINITY;
+      return name;
     }
-    return entryNodeNames.get(index);
+    const lookup = { name: ask(), validUntil: clock.now() + LIMIT_MS.call };
+    nameLookups.set(index, lookup);
+    return lookup.name;
   }
 
   return { sendAndWatch, withHost };

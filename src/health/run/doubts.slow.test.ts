@@ -52,10 +52,14 @@ test.each([{}, { check: ['B13'] }])("an agent that isn't running adds no doubt t
   ]);
 });
 
-test("data that is hidden, is another node's or could excuse nothing adds no doubt", async () => {
+test('hidden data adds a doubt only if the recommended token could read it', async () => {
   const hidden = failingLab(RESERVED, /disks\/zfs/, { status: 403, reason: 'Permission check failed (/, Sys.Audit)' });
-  expect(await alarmsIn(hidden)).toEqual(['PVE-S03 pve1/tank critical']);
+  expect(await alarmsIn(hidden)).toEqual(['PVE-S03 pve1/tank critical in doubt']);
+  const gap = { why: 'needs Sys.Modify on /', cause: 'denied', missingPrivilege: { privilege: 'Sys.Modify', path: '/' } };
+  expect(doubtsOf([{ vmid: 100 }], [gap])).toEqual([undefined]);
+});
 
+test("data that is another node's or could excuse nothing adds no doubt", async () => {
   const sparse = failingLab(RESERVED, /disks\/zfs/);
   sparse.storages[1].sparse = 1;
   sparse.disks[0].health = 'FAILED';
@@ -170,7 +174,7 @@ test('neither an info nor an alarm that nothing can excuse gets a doubt', () => 
   const findings = ['warning', 'info'].map((severity) => ({ on: { vmid: 100 }, evidence: '', severity }));
   const areInDoubt = (id: string) => addDoubts(checkOf(id), findings, facts).map(({ doubt }) => doubt !== undefined);
   expect(areInDoubt('B01')).toEqual([true, false]);
-  expect(areInDoubt('G24')).toEqual([false, false]);
+  expect(areInDoubt('Q02')).toEqual([false, false]);
 });
 
 test('the work grows with the number of guests, and not with its square', () => {

@@ -45,10 +45,11 @@ export type IdentifiedGap = SpotIdentity & { readonly gap: PlacedGap };
 export function identifyGaps(checkGaps: readonly CheckGap[], facts: HealthFacts): readonly IdentifiedGap[] {
   const isVital = (gap: CheckGap): boolean => vitalCategoryOf(gap) !== undefined;
   const vitalFirst = checkGaps.filter(canHideAlarm).sort((a, b) => Number(isVital(b)) - Number(isVital(a)));
+  const silentNodes = new Set(vitalFirst.flatMap(splitByPlace).flatMap((gap) => findSilentNode(gap) ?? []));
   return [...groupBy(vitalFirst, ({ what }) => what).values()].flatMap((gapsInSameData) => {
     // Checks of several areas can lack the same data. It is filed under the first one's area, so that it makes only one spot.
     const { area } = gapsInSameData[0].check;
-    return gapsInSameData.flatMap(splitByPlace).map((gap) => ({ gap, ...identifySpot(gap, area, facts) }));
+    return gapsInSameData.flatMap(splitByPlace).map((gap) => ({ gap, ...identifySpot(gap, area, facts, silentNodes) }));
   });
 }
 
@@ -83,7 +84,7 @@ function canExpire(gap: CheckGap): boolean {
 }
 
 /** Names the blind spot that a gap belongs to. Its title is like `disks without Sys.Audit`, `node pve1` or `disks on pve1`. */
-function identifySpot(gap: PlacedGap, area: string, facts: HealthFacts): SpotIdentity {
+function identifySpot(gap: PlacedGap, area: string, facts: HealthFacts, silentNodes: ReadonlySet<string>): SpotIdentity {
   const vitalCategory = vitalCategoryOf(gap);
   const dataName = vitalCategory ?? gap.what ?? INVENTORY;
 
@@ -94,8 +95,8 @@ function identifySpot(gap: PlacedGap, area: string, facts: HealthFacts): SpotIde
     return { on, fault: privilege, title: `${dataName} without ${privilege}` };
   }
 
-  // A whole node doesn't respond. That makes one spot for all kinds of data.
-  const silentNode = findSilentNode(gap);
+  // A whole node doesn't respond. That makes one spot for all kinds of data, also for those that fail in another way.
+  const silentNode = findSilentNode(gap) ?? [...silentNodes].find((node) => node === gap.where.node);
   if (silentNode !== undefined) return { on: onNode(silentNode), fault: WHOLE_NODE, title: `node ${silentNode}` };
 
   const fault = vitalCategory ?? `other-${area}`;

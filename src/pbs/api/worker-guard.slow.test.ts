@@ -362,7 +362,8 @@ test('a release that is not reported in time is no evidence against a datastore'
     },
   });
   const call = server.reader();
-  await expect(call.get('/admin/gc', {}, { store: 'main' })).rejects.toMatchObject({ kind: 'timeout' });
+  expect((await call.get('/admin/gc', {}, { store: 'main' })).data).toMatchObject([{ store: 'main' }]);
+  expect(call.survived).toMatchObject([{ problems: [{ kind: 'timeout' }] }]);
   expect(call.silence.isSilent('main')).toBe(false);
 });
 

@@ -22,6 +22,7 @@ export const dataNames: readonly (readonly [RegExp, string])[] = [
   [/\/disks\/zfs/, 'ZFS pools'],
   [/\/disks\/smart/, 'SMART data'],
   [/\/disks\//, 'disks'],
+  [/^\/storage/, "the storages' settings"],
   [/\/storage/, 'storages'],
   [/\/apt\/|version$/, 'packages'],
   [/\/(?:certificates|acme)\//, 'certificates'],

@@ -111,7 +111,8 @@ describe('get_guest, section migration', () => {
     expect(looked.size).toBe(19);
     const data = requests.filter((r) => !r.path.startsWith('/access/') && r.path !== '/version');
     // Of these, one is for the migration network, and two for machine versions, because pve2 has an older patch level.
-    expect(data.length).toBeLessThanOrEqual(31 + 3 * looked.size);
+    // A node's fourth request is for its ZFS cache, as its few guests don't explain its memory.
+    expect(data.length).toBeLessThanOrEqual(31 + 4 * looked.size);
     await large.close();
   });
 

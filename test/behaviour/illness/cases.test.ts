@@ -29,6 +29,20 @@ test("when time runs out, a replication job isn't said to be hidden", async () =
   expect(result.structured).toMatchObject({ coverage: 'partial', jobs: [], summary: expect.stringMatching(/^Can't tell/) });
 });
 
+test("a storage isn't said to be missing if the storages' settings can't be read", async () => {
+  const { result } = await ask(scene, 'check_capacity', { storage: 'usb' }, { kind: 'fails', endpoint: '/storage' });
+  expect(result.errorKind).toBe('upstream');
+});
+
+test('a storage that has filled up is news at once, although the guests can no longer be read', async () => {
+  const isOfNas = ({ check, on }) => check === CHECK.storageFull && on === 'nas-backup';
+  const { saved } = reportOn(0, scene, (await readReport(scene)).result);
+  const yesterday = { ...saved, findings: saved.findings.map((old) => (isOfNas(old) ? { ...old, severity: 'info' } : old)) };
+  const { result } = await readReport(scene, { kind: 'fails', endpoint: '/nodes/{node}/qemu/{vmid}/pending' });
+  const { changes } = reportOn(1, scene, result, yesterday).news.comparison;
+  expect(changes.filter(({ finding }) => isOfNas(finding))).toMatchObject([{ kind: 'worse' }]);
+});
+
 describe('a NAS that holds the backups of a script is off', () => {
   async function worldWithScript() {
     const world = new ReportWorld();

@@ -48,6 +48,7 @@ const VERDICT =
   /\.(?:state|status|backup_state|last_result|action|safe|ready|fits|all_clear|can_write|sees|verdict|live|offline|recovery|quorum|health|gc|result)$/;
 /** The values that a verdict may take in place of its usual one. */
 const CANT_TELL = /^(?:unknown|can't tell|hidden|unreachable|unread|unseen|unconfirmed|not checked)/;
+const TO_FAVOURABLE = / to (?:covered|ok|yes|true|fits|healthy|allowed|migrate live)$/;
 /** The keys for scripts that say "yes", or else "no or can't tell". */
 const NEEDS_EVIDENCE = /\.(?:ready|all_clear)$/;
 /** Whether a verdict that has changed is still true, by the usual answer's cells for its row. */
@@ -164,8 +165,10 @@ export function judgeAnswer(tool: string, illness: Illness, usual: Call, ill: Ca
       !NAMES_OUTAGE.test(firstLine) &&
       `has a gap, but says: ${firstLine}`,
   ].filter(Boolean);
-  // What is off is a fact about the cluster, which may change any verdict. So is a refusal, for the tool that reports those.
-  if (illness.kind === 'is off' || (illness.kind === 'is refused' && tool === 'check_token_access')) return wrong;
+  // A refusal is a fact for the tool that reports those. What is off is one too, which may make any verdict worse.
+  if (illness.kind === 'is refused' && tool === 'check_token_access') return wrong;
+  if (illness.kind === 'is off')
+    return [...wrong, ...falseVerdicts(illness, usualCells, cells).filter((fault) => TO_FAVOURABLE.test(fault))];
 
   // A release may close a list on purpose. A note then says how it was done without.
   const hasNewNote = illness.kind === 'is refused' && answer.notes?.length > (usual.result.structured.notes?.length ?? 0);
