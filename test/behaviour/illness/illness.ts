@@ -39,7 +39,7 @@ function patternsOf({ endpoints }, prefix: string) {
   const paths = Object.keys(endpoints).sort((a, b) => a.split('{').length - b.split('{').length);
   return paths.map((path) => ({
     endpoint: prefix + path,
-    pattern: new RegExp(`^/api2/json${path.replaceAll(/\{(\w+)\}/g, '(?<$1>[^/]+)')}$`),
+    pattern: new RegExp(`^/api2/json${path.replaceAll(/\{(\w+)\}/g, '(?<$1>[^/]+)').replaceAll(/\{.*?\}/g, '[^/]+')}$`),
   }));
 }
 const PATTERNS = { cluster: patternsOf(pve, ''), backupServer: patternsOf(pbs, 'pbs:') };

@@ -12,11 +12,13 @@ const MAIN_DATA: Readonly<Record<string, readonly RegExp[]>> = {
   explain_firewall_path: [/\d\/(?:config|pending)/],
   get_backup_server: [/\/admin\/datastore$/],
   get_ceph_status: [/\/ceph\/status/],
+  get_cluster_config: [/\/notifications\//, /\/metrics\/server$/],
   get_firewall_rules: [/\/firewall\/rules/, /\/sdn\/vnets(?:\?|$)/],
   get_guest_config: [/\d\/config/],
   get_guest_network: [/\d\/(?:config|pending)/],
   get_metrics: [/rrddata.*AVERAGE/],
   get_node_log: [/\/(?:journal|syslog|log)\b/, /firewall\/log.*start=[1-9]/],
+  get_sdn: [/\/ipams\/.*\/status/],
   get_task: [/UPID.*\/status/],
   list_backup_jobs: [/\/cluster\/backup$/],
   list_backup_server_tasks: [/\/tasks\?/, /\/log\b/],
@@ -57,6 +59,8 @@ const STILL_TRUE = {
   available: (cell) => ['impaired', 'unwritable'].includes(cell('state')),
   // A guest's state is the worst that is known of it.
   incomplete: (cell) => cell('state') === 'doubtful' || cell('backup_state') === 'doubtful',
+  // A node that is off doesn't say which of its guests are templates.
+  covered: (cell) => cell('state') === 'template' || cell('backup_state') === 'template',
   stale: (cell) => cell('state') === 'no-job',
   // Its job has left no recent backup either way. The row says that there may be one on the storage that wasn't read.
   'no-usable-backup-found': (cell) => cell('state') === 'stale' || cell('backup_state') === 'stale',

@@ -58,6 +58,7 @@ export async function simulated(options: HarnessOptions = {}): Promise<Scene> {
     moreCalls: Object.fromEntries(coveredTools.map(([name, tool]) => [name, someCalls(tool, examplesOf(tool, examples))])),
     calls: onePerMode({
       ...examples,
+      get_guest: [...examples.get_guest, { vmid: 200, sections: ['snapshots'] }].toReversed(),
       get_backup_server: [{}, { datastore: backupServer().world.datastores[0].name }],
       list_backup_snapshots: [{}, { vmid: 100 }],
       list_backup_server_tasks: [{}, { upid: backupServer().world.tasks[0].upid }],
