@@ -64,7 +64,7 @@ export function createEntryNodeSender(
   const versionPath = allowedPath(product, product.versionPath);
   /** In-flight and recent node checks. */
   const nodeStates = new Map<string, Promise<State>>();
-  /** The node's name behind each URL, once it has been read. */
+  /** The lookups of the node's name behind each URL. One that has found it stays valid. */
   const nameLookups = new Map<number, { readonly name: Promise<string | undefined>; validUntil: number }>();
   const checkAfterMs = Math.min(LIMIT_MS.beforeNodeCheck, timeoutMs * MAX_TIMEOUT_SHARE.beforeNodeCheck);
   const nodeCheckMs = Math.min(LIMIT_MS.nodeCheck, timeoutMs * MAX_TIMEOUT_SHARE.nodeCheck);
@@ -201,6 +201,7 @@ export function createEntryNodeSender(
     const last = nameLookups.get(index);
     if (last !== undefined && clock.now() < last.validUntil) return last.name;
     async function ask(): Promise<string | undefined> {
+      // This very request has just failed, which counts as a failed lookup.
       if (request.path === entryName.path) return undefined;
       const signal = new AbortController().signal;
       const received = await send(index, { ...request, pathAndQuery: allowedPath(product, entryName.path), signal }, nodeCheckMs);

@@ -5,7 +5,7 @@ import { CLUSTER } from './finding.ts';
 
 function acceptedBy(more: Partial<Acceptance>) {
   const entry = { id: 'PVE-G01', reason: 'known', ...more };
-  const check = { id: 'PVE-G01', area: 'guests', severity: 'warning', what: '', why: '' } as const;
+  const check = { id: 'PVE-G01', area: 'guests', severity: 'warning', what: '', why: '', thresholds: [] } as const;
   const found = { check, severity: check.severity, finding: { on: CLUSTER, evidence: '' } };
   return currentFindingsOf({ findings: [], accepted: [{ ...found, entry, reason: entry.reason }] })[0];
 }

@@ -1,5 +1,7 @@
 /** What the sweeps can't show: two failures at once, real news during an outage, and how long a finding waits. */
+
 import { describe, expect, test } from 'vitest';
+import { ApiError } from '../../../src/api/errors.ts';
 import { CHECK } from '../../../src/findings/check-ids.ts';
 import { BAD_NEWS } from '../../../src/report/compare/classify-changes.ts';
 import { HomeLab } from '../../support/home-lab.ts';
@@ -42,6 +44,42 @@ test('a storage that has filled up is news at once, although the guests can no l
   const { changes } = reportOn(1, scene, result, yesterday).news.comparison;
   expect(changes.filter(({ finding }) => isOfNas(finding))).toMatchObject([{ kind: 'worse' }]);
 });
+
+test('a disk that is too large for its backup storage stays an info while that storage is off', async () => {
+  const world = new ReportWorld();
+  world.guest(100).savesData = false;
+  const usual = world.override;
+  const sized = (row) => (row.status === 'available' ? { ...row, maxdisk: 100 * 2 ** 30, disk: 2 ** 30 } : row);
+  world.override = (path, ...rest) => (path === '/cluster/resources' ? usual(path, ...rest).map(sized) : usual(path, ...rest));
+  await world.morning();
+  world.nas.state = 'dead';
+  for (let day = 1; day <= 2; day += 1) {
+    const { changes } = (await world.morning()).comparison;
+    expect(changes.filter(({ finding }) => finding.check === CHECK.diskExcludedFromBackups)).toMatchObject([
+      { kind: 'unchecked' },
+    ]);
+  }
+});
+
+test.each(['a node is off', "a guest's configuration fails"])(
+  'an unused storage that is off stays an info while %s',
+  async (illness) => {
+    const world = new ReportWorld();
+    Object.assign(world.archive, { content: 'images', state: 'asleep' });
+    await world.morning();
+    const usual = world.override;
+    const failing = (path, params, query) =>
+      String(params.vmid) === '104' && /pending|config/.test(path)
+        ? new ApiError('upstream', 'it broke')
+        : usual(path, params, query);
+    if (illness === 'a node is off') world.offline.add('n2');
+    else world.override = failing;
+    for (let day = 1; day <= 2; day += 1) {
+      const { changes } = (await world.morning()).comparison;
+      expect(changes.filter(({ finding }) => finding.check === CHECK.storageUnreachable)).toMatchObject([{ kind: 'unchecked' }]);
+    }
+  },
+);
 
 describe('a NAS that holds the backups of a script is off', () => {
   async function worldWithScript() {
