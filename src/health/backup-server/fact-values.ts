@@ -59,7 +59,7 @@ function hasResult({ job: { last }, state, absence }: JobVerdict): boolean {
 export function groupValues({ survey, groups }: ServerReport): readonly ObjectValues[] {
   return groups.map((verdict) => {
     const { group, state, snapshots, writing } = verdict;
-    // An out-of-date synced copy loses its finding once its original can be seen (`mayBeCopy`). That is no repair, so its age
+    // An out-of-date synced copy loses its finding once it may have an original (`mayBeCopy`). That is no repair, so its age
     // is given as missing.
     const isStaleCopy = (state === 'stale' || state === 'dormant') && mayBeCopy(verdict, survey);
     const hasLastBackupEnded = writing === undefined;
