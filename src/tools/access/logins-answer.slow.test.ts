@@ -35,6 +35,13 @@ function guess(at: number, more: Partial<Visit> = {}): Visit {
   };
 }
 
+/** Failures that leave one line, by their way. */
+const ONE_LINE = {
+  'Backup Server': (address) =>
+    `proxmox-backup-api[9]: authentication failure; rhost=[${address}]:4711 user=root@pam msg=AUTH_ERR (7)`,
+  'web second factor': (address) => `pvedaemon[9]: authentication failure; rhost=${address} user=anna@pve msg=failed 2nd factor`,
+};
+
 /** What a visit must add to the table, worked out from what was done and not from its lines. */
 function truthOf({ how, name, exists, address, wrong, succeeds, ago }: Visit, node: string) {
   const sshWay = succeeds ? 'SSH key' : 'SSH';
@@ -63,8 +70,20 @@ describe.each(['7.4', '9.3'] as const)('on %s', (release) => {
     };
     const truth = ['pve1', 'pve2'].flatMap((node) => {
       const visits = Array.from({ length: 300 }, (_, at) => visit(at));
-      giveLogins(h, node, visits.flatMap(loginLines));
-      return visits.filter(({ ago }) => ago <= 7 * DAY).flatMap((done) => truthOf(done, node));
+      const others = Array.from({ length: random.int(0, 3) }, () => ({
+        ...visit(0),
+        ago: random.int(2, DAY),
+        way: random.pick(Object.keys(ONE_LINE)),
+      }));
+      giveLogins(h, node, [
+        ...visits.flatMap(loginLines),
+        ...others.map(({ ago, way, address }) => [ago, ONE_LINE[way](address)]),
+      ]);
+      const ofOthers = others.map(({ ago, way, address }) => {
+        const key = way === 'Backup Server' ? `(not named) ${address}` : `anna@pve ${way} ${node} ${address}`;
+        return { key, ago, failed: 1, succeeded: 0, tickets: 0 };
+      });
+      return [...visits.filter(({ ago }) => ago <= 7 * DAY).flatMap((done) => truthOf(done, node)), ...ofOthers];
     });
     const expected = [...groupBy(truth, ({ key }) => key)].map(([key, rows]) => {
       const times = rows.map(({ ago }) => h.demo.now() / 1000 - ago);
@@ -76,7 +95,36 @@ describe.each(['7.4', '9.3'] as const)('on %s', (release) => {
       return [key, row.succeeded ?? 0, row.failed ?? 0, row.logins_or_renewals ?? 0, first, last].join();
     });
     expect(shown.toSorted()).toEqual(expected.toSorted());
+    const { text } = await h.call('review_access', LOGINS);
+    expect(sublineOf(text).startsWith('Gave the right password, but')).toBe(
+      truth.some(({ key }) => key.includes('second factor')),
+    );
   });
+
+  test.each([1, 2, 3, 4, 5, 6])(
+    'the first line names the nodes that kept only warnings for some days (seed %i)',
+    async (seed) => {
+      const h = await open({ release });
+      const random = createRandom(seed);
+      const warnings = Array.from({ length: 200 }, (_, back) => [back * HOUR + 9, 'pvestatd[5]: storage is not online', 4]);
+      const cron = Array.from({ length: 200 }, (_, back) => [back * HOUR + 1, 'CRON[7]: hourly']);
+      const blind = ['pve1', 'pve2'].filter((node) => {
+        const [from, to] = random.pick([
+          [0, 0],
+          [0, 0],
+          [0, 9 * DAY],
+          [0, 2 * DAY],
+          [3 * DAY, 4 * DAY],
+        ]);
+        const mild = [...cron, ...[1, 2, 3].flatMap((at) => loginLines(guess(at, { ago: random.int(60, 7 * DAY) })))];
+        giveJournal(h.demo.world, node, [...warnings, ...mild.filter(([ago]) => ago < from || ago >= to)]);
+        return to > from;
+      });
+      const { text } = await h.call('review_access', LOGINS);
+      expect(/^Can't see all logins[^,]*/.exec(text)?.[0].match(/pve\d/g) ?? []).toEqual(blind);
+      expect(text.includes('Found no successful login')).toBe(blind.length === 0);
+    },
+  );
 });
 
 test("the nodes' own sessions share a row, but a password from a node keeps its own", async () => {
@@ -97,12 +145,14 @@ test('thousands of addresses are folded, but not one that got in or knew the pas
   const secondFactor = 'pvedaemon[9]: authentication failure; rhost=::ffff:203.0.113.9 user=anna@pve msg=failed 2nd factor';
   giveLogins(h, 'pve1', [...visits.flatMap(loginLines), [5, secondFactor]]);
   expect((await loginRows(h)).map(({ address, failed }) => [address, failed])).toEqual([
+    ['203.0.113.9', 1],
     ['100.64.7.208', 1],
     ['(2989 other addresses)', 2_989],
     ...visits.slice(0, 10).map(({ address }) => [address, 3]),
-    ['203.0.113.9', 1],
   ]);
-  expect(sublineOf((await h.call('review_access', LOGINS)).text)).toContain('also logged in over SSH: 100.64.7.208');
+  expect(sublineOf((await h.call('review_access', LOGINS)).text)).toMatch(
+    /^Gave[^.]*: anna@pve from 203.0.113.9\. Failed, but also logged in over SSH: root from 100.64.7.208/,
+  );
 });
 
 test('a cursor leads through all rows', async () => {
@@ -133,7 +183,7 @@ test('a journal without lines is not read as "no logins"', async () => {
   const h = await open();
   // The API never sends a journal's first line.
   h.demo.world.areas.maintenance.setJournal('pve2', [entryOf(h.demo.now() / 1000 - HOUR, 'kernel: the only line')]);
-  expect(headlineOf((await h.call('review_access', LOGINS)).text)).toContain('on 1 of 2 nodes');
+  expect(headlineOf((await h.call('review_access', LOGINS)).text)).toContain('Only 1 of 2 nodes');
   expect(headlineOf((await h.call('review_access', { ...LOGINS, node: 'pve2' })).text)).toMatch(/^Can't say/);
 });
 

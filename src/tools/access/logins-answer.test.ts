@@ -1,3 +1,4 @@
+import { giveJournal } from 'fake-proxmox/world/journal.ts';
 import { loginLines, type Visit } from 'fake-proxmox/world/logins.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Harness, openHarness } from '../../../test/support/harness.ts';
@@ -52,6 +53,41 @@ test('a line that a renewal or a first factor leaves too is not called a login',
   giveLogins(h, 'pve1', loginLines({ ...GUESS, name: 'anna', exists: true, how: 'web', pid: 10, wrong: 0, succeeds: true }));
   const opening = openingOf((await h.call('review_access', LOGINS)).text);
   expect([opening.includes('anna'), /logged in|no successful/i.test(opening)]).toEqual([true, false]);
+});
+
+test('guesses that never got in are told apart from a login elsewhere', async () => {
+  const root = { name: 'root', exists: true };
+  const visits: Visit[] = [
+    { ...GUESS, ...root, how: 'password', pid: 10, wrong: 3 },
+    { ...GUESS, ...root, how: 'key', pid: 11, wrong: 0, succeeds: true, address: '192.0.2.5' },
+  ];
+  giveLogins(h, 'pve1', visits.flatMap(loginLines));
+  expect(openingOf((await h.call('review_access', LOGINS)).text)).toContain(
+    'Found no SSH login from an address that failed. Logged in: root from 192.0.2.5.',
+  );
+});
+
+test("guesses at a Backup Server count, and its successes aren't denied", async () => {
+  const line =
+    'proxmox-backup-api[9]: authentication failure; rhost=[::ffff:203.0.113.9]:4711 user=sunflower@pam msg=AUTH_ERR (7)';
+  giveLogins(h, 'pve1', [[60, line]]);
+  expect(await loginRows(h)).toMatchObject([{ account: '(not named)', way: 'Backup Server', address: '203.0.113.9', failed: 1 }]);
+  expect((await h.call('review_access', LOGINS)).text).not.toMatch(/no successful|sunflower/);
+});
+
+const warning = (hours: number) => [hours * 3_600, 'pvestatd[5]: storage is not online', 4];
+const cron = (hours: number) => [hours * 3_600, 'CRON[7]: hourly'];
+test.each([
+  ['has only warnings', [warning(200), warning(30)], true],
+  ['has had only warnings since yesterday', [cron(30), warning(20), warning(1)], true],
+  ['has a milder line between its warnings', [cron(100), warning(4), cron(3), warning(1)], false],
+  ['is an hour old', [warning(1), warning(0.5)], false],
+  ['was off for a night', [cron(100), warning(12), [7_200, 'kernel: Linux version 6.8', 4], warning(1)], false],
+])('a journal that %s is blind or not', async (_, rows, isBlind) => {
+  giveJournal(h.demo.world, 'pve1', rows);
+  h.session.clearCache();
+  const { text } = await h.call('review_access', LOGINS);
+  expect([text.startsWith("Can't see"), /0 failed|no successful/.test(text)]).toEqual([isBlind, !isBlind]);
 });
 
 test.each([
