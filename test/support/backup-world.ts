@@ -222,7 +222,16 @@ export function volumeOf({ storage, name }) {
   return `${storage.name}:backup/${name}`;
 }
 
-function volumeLines({ vmid, type, name, savesData, dataKey = 'scsi1' }) {
+/** A VM that `savesNoDisk` has `backup=0` on both its disks. */
+function volumeLines({ vmid, type, name, savesData, savesNoDisk, dataKey = 'scsi1' }) {
+  if (savesNoDisk) {
+    const excluded = [`'scsi0' 'tank:root-${vmid}'`, `'${dataKey}' 'tank:data-${vmid}'`];
+    return [
+      `VM Name: ${name}`,
+      ...excluded.map((disk) => `exclude disk ${disk} (backup=no)`),
+      `include disk 'efidisk0' 'tank:efi-${vmid}' 1M`,
+    ];
+  }
   if (type === 'qemu') {
     const disk = `disk '${dataKey}' 'tank:data-${vmid}'`;
     return [
@@ -237,9 +246,9 @@ function volumeLines({ vmid, type, name, savesData, dataKey = 'scsi1' }) {
   return [`CT Name: ${name}`, "including mount point rootfs ('/') in backup", data];
 }
 
-function configOf({ vmid, type, savesData, dataKey = 'scsi1' }) {
-  const root = `tank:root-${vmid},size=8G`;
-  const data = `tank:data-${vmid},size=500G,backup=${Number(savesData)}`;
+function configOf({ vmid, type, savesData, savesNoDisk, dataKey = 'scsi1' }) {
+  const root = `tank:root-${vmid},size=8G${savesNoDisk ? ',backup=0' : ''}`;
+  const data = `tank:data-${vmid},size=500G,backup=${Number(savesData && !savesNoDisk)}`;
   return type === 'qemu' ? { scsi0: root, [dataKey]: data } : { rootfs: root, mp0: `${data},mp=/data` };
 }
 
@@ -300,7 +309,7 @@ export function responseOf(world, path, { node, upid, vmid, id, storage }, query
         Object.entries(configOf(guest)).map(([key, value], at) => ({
           id: `${guest.vmid}:${key}`,
           name: value.split(',')[0],
-          included: at === 0 || guest.savesData,
+          included: !guest.savesNoDisk && (at === 0 || guest.savesData),
         }));
       const guests = world.guestsOf(world.jobs.find((job) => job.id === id));
       return { children: guests.map((guest) => ({ id: guest.vmid, children: volumesOf(guest) })) };

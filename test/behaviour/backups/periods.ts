@@ -12,6 +12,7 @@ export const iso = (time) => new Date(time * 1000).toISOString();
 export class PeriodWorld extends BackupWorld {
   attempts = [];
   births = new Map();
+  isHidden = (_task) => false;
 
   constructor() {
     super();
@@ -21,14 +22,13 @@ export class PeriodWorld extends BackupWorld {
   }
 
   backUp(guest, ...rest) {
-    this.attempts.push({ identity: guest.identity, time: this.now, ok: !guest.fails });
+    this.attempts.push({ identity: guest.identity, time: this.now, ok: !guest.fails, isEmpty: guest.savesNoDisk });
     return super.backUp(guest, ...rest);
   }
 
   run(node, guests, ...rest) {
     const task = super.run(node, guests, ...rest);
-    // The log of a successful task for one guest isn't read, so its backup counts from the task's start.
-    if (guests.length === 1 && task.status === 'OK') this.attempts.at(-1).time = task.starttime;
+    if (guests.length === 1 && task.status === 'OK') this.attempts.at(-1).ownTask = task;
     if (task.isRefused)
       for (const { identity } of guests) this.attempts.push({ identity, time: task.starttime, ok: false, isRefused: true });
     return task;
@@ -55,6 +55,7 @@ export class PeriodWorld extends BackupWorld {
 
   /** Lets the reads of a node's tasks, or of these tasks' logs, fail. */
   hide({ node: hiddenNode, tasks = [] }) {
+    this.isHidden = (task) => task.node === hiddenNode || tasks.includes(task);
     this.override = (path, { node, upid }) => {
       if (path === '/cluster/resources' && hiddenNode)
         return responseOf(this, path, {}, {}).map((row) =>
@@ -66,13 +67,19 @@ export class PeriodWorld extends BackupWorld {
   }
 
   /** Undefined if the guest didn't exist yet. */
-  truthOf({ identity }, since, to) {
+  truthOf({ identity, type }, since, to) {
     const from = Math.max(since, this.births.get(identity) ?? 0);
     if (from >= to) return undefined;
-    const own = this.attempts.filter((one) => one.identity === identity && one.time >= from && one.time < to);
-    const marks = [from, ...own.filter(({ ok }) => ok).map(({ time }) => time), to].sort((a, b) => a - b);
+    // A successful task for one guest counts as good from its start, unless its log is read. That of a container never is.
+    const byStatus = (one) =>
+      one.ownTask && (type === 'lxc' || this.isHidden(one.ownTask))
+        ? { ...one, time: one.ownTask.starttime, isEmpty: false }
+        : one;
+    const own = this.attempts.map(byStatus).filter((one) => one.identity === identity && one.time >= from && one.time < to);
+    const marks = [from, ...own.filter(({ ok, isEmpty }) => ok && !isEmpty).map(({ time }) => time), to].sort((a, b) => a - b);
     return {
       good: marks.length - 2,
+      empty: own.filter(({ ok, isEmpty }) => ok && isEmpty).length,
       failed: own.filter(({ ok }) => !ok).length,
       refused: own.filter(({ isRefused }) => isRefused).length,
       gap: Math.max(...marks.slice(1).map((time, at) => time - marks[at])),
@@ -86,6 +93,10 @@ const EVENTS = {
   'backup now': (world, guest) => world.backUpNow(guest, world.local),
   'run now': (world, _, n) => world.runNow(pick(world.jobs, n)),
   'break or fix a guest': (_, guest) => Object.assign(guest, { fails: !guest.fails }),
+  'leave out all disks, or include them': (_, guest) =>
+    Object.assign(guest, { savesNoDisk: guest.type === 'qemu' && !guest.savesNoDisk }),
+  'leave out the data, or include it': (_, guest) => Object.assign(guest, { savesData: !guest.savesData }),
+  'nights without any run': (world, _, n) => Object.assign(world, { now: world.now + (1 + (n % 5)) * DAY }),
   'switch a storage': ({ nas }) => Object.assign(nas, { state: nas.state === 'on' ? 'dead' : 'on' }),
   'switch a job': (world, _, n) => Object.assign(pick(world.jobs, n), { enabled: !pick(world.jobs, n).enabled }),
   'delete a backup': (world, { vmid }) =>
@@ -114,7 +125,7 @@ export function playPeriods(seed, numRuns) {
 async function play(days, { start, hours, number }) {
   const world = new PeriodWorld();
   const from = Math.ceil(world.now / HOUR) * HOUR + start * HOUR;
-  world.addJob('all', world.nas, { exclude: [104], keep: 1 });
+  world.addJob('all', world.nas, { exclude: [103, 104], keep: 1 });
   world.addJob('weekly', world.pbs, { vmids: [100, 101, 103], isWeekly: true });
   for (const events of days) {
     world.nights();
@@ -138,15 +149,17 @@ async function play(days, { start, hours, number }) {
   const single = pick(world.guests, number);
 
   answerWith({});
-  const { guests: rows } = await world.ask('check_backup_coverage', period);
+  const { guests: rows, summary } = await world.ask('check_backup_coverage', period);
   expect(rows.map(({ vmid }) => vmid).sort()).toEqual(existing.map(({ vmid }) => vmid).sort());
   for (const row of rows) {
-    const { good, failed, refused, gap } = world.truthOf(world.guest(row.vmid), from, to);
-    expect({ vmid: row.vmid, good: row.runs - row.failed_runs, gap: row.longest_gap_s }).toEqual({ vmid: row.vmid, good, gap });
+    const { good, empty, failed, refused, gap } = world.truthOf(world.guest(row.vmid), from, to);
+    const counts = { ok: row.runs - row.failed_runs, empty: row.empty_runs ?? 0, gap: row.longest_gap_s };
+    expect({ vmid: row.vmid, ...counts }).toEqual({ vmid: row.vmid, ok: good + empty, empty, gap });
     // A refused run names no guests. If it can't be counted for one, it is unclear.
     expect(row.failed_runs).toBeLessThanOrEqual(failed);
     expect(row.failed_runs + Math.min(refused, row.unclear_runs ?? 0)).toBe(failed);
   }
+  await expectLimitsAndStates(world, rows, summary);
   const alone = await world.ask('check_backup_coverage', { ...period, vmid: single.vmid });
   expect(alone.guests ?? []).toEqual(rows.filter(({ vmid }) => vmid === single.vmid));
 
@@ -160,7 +173,21 @@ async function play(days, { start, hours, number }) {
       expect(row.longest_gap_s ?? row.gap_at_least_s ?? 0, `${row.vmid}`).toBeLessThanOrEqual(truth.gap);
       expect(row.longest_gap_s ?? row.gap_at_most_s, `${row.vmid}`).toBeGreaterThanOrEqual(truth.gap);
       expect(row.failed_runs ?? 0).toBeLessThanOrEqual(truth.failed);
-      expect((row.runs ?? 0) - (row.failed_runs ?? 0)).toBeLessThanOrEqual(truth.good);
+      expect((row.runs ?? 0) - (row.failed_runs ?? 0)).toBeLessThanOrEqual(truth.good + truth.empty);
     }
   }
+}
+
+/** Each row has the state of today and its own job's limit, and the first line names those who exceeded that. */
+async function expectLimitsAndStates(world, rows, summary) {
+  const { guests: today } = await world.ask('check_backup_coverage', {});
+  for (const { vmid, state, max_age_s } of rows) {
+    const present = today.find((row) => row.vmid === vmid);
+    expect({ vmid, state }).toEqual({ vmid, state: present.state });
+    if (present.max_age_s !== undefined) expect(max_age_s).toBe(present.max_age_s);
+  }
+  const late = rows.filter((row) => row.longest_gap_s > row.max_age_s).map(({ vmid }) => vmid);
+  const named = /^Guests? (.*?) went longer/.exec(summary)?.[1].match(/\d{3}/g) ?? [];
+  expect(named.map(Number)).toEqual(late.sort().slice(0, 4));
+  expect(summary).not.toContain('%');
 }
