@@ -3,7 +3,7 @@
 import { HomeLab } from './home-lab.ts';
 import { GIB } from './small-cluster.ts';
 
-const KINDS = 'images,rootdir,iso,snippets,backup';
+const KINDS = 'images,rootdir,iso,vztmpl,import,snippets,backup';
 const SPACE = { total: 900 * GIB, used: 90 * GIB };
 
 export class VolumeLab extends HomeLab {
@@ -20,10 +20,15 @@ export class VolumeLab extends HomeLab {
       { storage: 'tank', type: 'zfspool', pool: 'tank', content: 'images,rootdir', ...SPACE },
       { storage: 'nas', type: 'nfs', server: 'nas', export: '/pve', path: '/mnt/pve/nas', shared: 1, content: KINDS, ...SPACE },
     ];
-    const guestPath = '/nodes/{node}/qemu/{vmid}';
     Object.assign(this.responses, {
       '/nodes/{node}/storage/{storage}/content': ({ path, node: asked }) =>
         this.volumes.filter(({ volid, node = asked }) => node === asked && path.includes(`/storage/${volid.split(':')[0]}/`)),
+    });
+    for (const type of ['qemu', 'lxc']) this.serveGuests(`/nodes/{node}/${type}/{vmid}`);
+  }
+
+  serveGuests(guestPath: string) {
+    Object.assign(this.responses, {
       // As in the real API, the configuration has the pending values.
       [`${guestPath}/config`]: (job) => {
         const { config, pending, snapshots } = this.guestOf(job);
@@ -32,7 +37,8 @@ export class VolumeLab extends HomeLab {
       [`${guestPath}/pending`]: (job) => {
         const { config, pending = {} } = this.guestOf(job);
         const changeOf = (key) => (pending[key] === null ? { delete: 1 } : { pending: pending[key] });
-        return Object.keys({ ...config, ...pending }).map((key) => ({ key, value: config[key], ...changeOf(key) }));
+        const { lxc: _rawLines, ...settings } = { ...config, ...pending };
+        return Object.keys(settings).map((key) => ({ key, value: config[key], ...changeOf(key) }));
       },
       [`${guestPath}/snapshot`]: (job) => Object.keys(this.guestOf(job).snapshots ?? {}).map((name) => ({ name })),
     });
@@ -40,7 +46,7 @@ export class VolumeLab extends HomeLab {
 
   /** Adds a volume of 1 GiB on pve1, or on the shared storage. Its kind and VMID follow from its id. */
   addVolume(volid: string, own = {}) {
-    const content = /:(iso|snippets|backup)\//.exec(volid)?.[1] ?? 'images';
+    const content = /:(iso|vztmpl|import|snippets|backup)\//.exec(volid)?.[1] ?? 'images';
     const vmid = Number([...volid.matchAll(/(?:vm|base|qemu)-(\d+)-/g)].at(-1)?.[1]) || undefined;
     this.volumes.push({ volid, content, vmid, size: GIB, node: volid.startsWith('nas') ? undefined : 'pve1', ...own });
   }

@@ -13,6 +13,7 @@ const usual: VolumeFacts = {
   references: new Map([[100, own]]),
   volumes: [],
   replication: [],
+  running: [],
   definitions: [definition('tank', pool), definition('alias', pool), definition('other', { ...pool, place: 'other' })],
 };
 
@@ -31,6 +32,31 @@ test.each<[string, string, string, Partial<VolumeFacts>?]>([
   ['tank:vm-100-disk-5', 'n1', 'unknown', { guests: [guest(100, { lock: 'disk' })] }],
   ['tank:vm-100-disk-5', 'n1', 'unknown', { guests: [guest(100, { template: true })] }],
   ['tank:vm-100-disk-0', 'n2', 'elsewhere', { guests: [guest(100, { lock: 'migrate' })] }],
+  ['tank:vm-100-disk-5', 'n1', 'unknown', { running: [{ type: 'qmmove', id: '100' }] }],
+  [
+    'tank:vm-100-disk-5',
+    'n1',
+    'unlisted',
+    {
+      running: [
+        { type: 'qmmove', id: '101' },
+        { type: 'vncproxy', id: '100' },
+      ],
+    },
+  ],
+  ['tank:vm-100-disk-5', 'n1', 'unknown', { running: undefined }],
+  [
+    'other:100/vm-100-disk-0.raw',
+    'n1',
+    'unknown',
+    { references: new Map([[100, named({ scsi0: 'tank:100/vm-100-disk-0.raw' })]]) },
+  ],
+  [
+    'other:100/vm-100-disk-0.raw',
+    'n1',
+    'unlisted',
+    { references: new Map([[100, named({ unused0: 'tank:100/vm-100-disk-0.raw' })]]) },
+  ],
   ['tank:vm-100-disk-0', 'n2', 'left-behind'],
   ['tank:vm-100-disk-0', 'n2', 'replica', { replication: [replication('100-0').job] }],
   ['tank:vm-100-disk-0', 'n3', 'left-behind', { replication: [replication('100-0').job] }],

@@ -226,6 +226,7 @@ const firstFaults: Cases = {
       { ...holding('n2', 'vm-100-disk-0'), replicas: { jobs: [replication('100-0')], clockOffset: 0 } },
       { ...holding('n2', 'vm-100-disk-0'), replicas: undefined },
       { ...holding('n2', 'vm-100-disk-0'), allGuests: [guest(100, { lock: 'migrate' })] },
+      { ...holding('n1', 'vm-100-disk-7'), running: [{ type: 'qmmove', id: '100' }] },
       // The configuration of guest 101 wasn't read, and it may list the volume.
       { ...holding('n1', 'vm-555-disk-0'), allGuests: [guest(100), guest(101)] },
     ],
