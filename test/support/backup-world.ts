@@ -229,7 +229,7 @@ function volumeLines({ vmid, type, name, savesData, savesNoDisk, dataKey = 'scsi
     return [
       `VM Name: ${name}`,
       ...excluded.map((disk) => `exclude disk ${disk} (backup=no)`),
-      `include disk 'efidisk0' 'tank:efi-${vmid}' 1M`,
+      ...['efidisk0', 'tpmstate0'].map((key) => `include disk '${key}' 'tank:${key}-${vmid}' 1M`),
     ];
   }
   if (type === 'qemu') {

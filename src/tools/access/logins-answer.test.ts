@@ -77,17 +77,36 @@ test("guesses at a Backup Server count, and its successes aren't denied", async 
 
 const warning = (hours: number) => [hours * 3_600, 'pvestatd[5]: storage is not online', 4];
 const cron = (hours: number) => [hours * 3_600, 'CRON[7]: hourly'];
+const hourly = (from: number, to: number) => Array.from({ length: from - to + 1 }, (_, at) => cron(from - at + 0.1));
+const banner = (hours: number) => [hours * 3_600, 'kernel: Linux version 6.8', 5];
+const webFailure = [60, 'pvedaemon[9]: authentication failure; rhost=192.0.2.9 user=root@pam msg=Authentication failure', 3];
 test.each([
   ['has only warnings', [warning(200), warning(30)], true],
-  ['has had only warnings since yesterday', [cron(30), warning(20), warning(1)], true],
-  ['has a milder line between its warnings', [cron(100), warning(4), cron(3), warning(1)], false],
+  ['has only warnings, also in the last hour', [warning(200), warning(0.5)], true, { since: '1h' }],
+  ['has only errors, one of them a failed login', [warning(200), webFailure], true],
+  ['has only notices', [warning(200), banner(30), [60, 'pmxcfs[3]: data verification successful', 5]], true],
+  ['has had nothing since yesterday', hourly(200, 20), true],
+  ['had only warnings at first', [warning(200), ...hourly(100, 0)], true],
+  ['has a milder line between its warnings', [...hourly(200, 0), warning(4), warning(1)], false],
+  ['has its milder line before a short period', hourly(200, 1), false, { since: '30m' }],
   ['is an hour old', [warning(1), warning(0.5)], false],
-  ['was off for a night', [cron(100), warning(12), [7_200, 'kernel: Linux version 6.8', 4], warning(1)], false],
-])('a journal that %s is blind or not', async (_, rows, isBlind) => {
+  ['was off for a night', [...hourly(200, 12), banner(2.5), ...hourly(2, 0)], false],
+  ['was off at first', [cron(200), banner(2.5), ...hourly(2, 0)], false],
+  ['had its clock stepped', [...hourly(200, 12), [10_000, 'chronyd[4]: System clock was stepped', 4], ...hourly(2, 0)], false],
+])('a journal that %s is blind or not', async (_, rows, isBlind, period = {}) => {
   giveJournal(h.demo.world, 'pve1', rows);
   h.session.clearCache();
-  const { text } = await h.call('review_access', LOGINS);
-  expect([text.startsWith("Can't see"), /0 failed|no successful/.test(text)]).toEqual([isBlind, !isBlind]);
+  const { text } = await h.call('review_access', { ...LOGINS, ...period });
+  expect([text.startsWith("Can't see"), /Found (0 failed|no )/.test(text)]).toEqual([isBlind, !isBlind]);
+});
+
+test('a short period counts only its own logins', async () => {
+  giveLogins(
+    h,
+    'pve1',
+    [600, 4_000].flatMap((ago) => loginLines({ ...GUESS, ago, name: 'x', how: 'password', pid: ago, wrong: 1 })),
+  );
+  expect(await loginRows(h, { since: '1h' })).toMatchObject([{ failed: 1 }]);
 });
 
 test.each([

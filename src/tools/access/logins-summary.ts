@@ -58,7 +58,7 @@ export function summariseLogins(rows: readonly Row[], sources: readonly Source[]
   return {
     headline: sentences([
       blind.length > 0 &&
-        `Can't see all logins and SSH attempts on ${nodesText(blind)}, where the journal seems to keep only warnings`,
+        `Can't see all logins and SSH attempts on ${nodesText(blind)}, where the journal has only warnings, or nothing, for hours`,
       places.length > 0 &&
         `Found ${counted(failed, 'failed login')}${origin ? ` from ${origin}` : ''} on ${nodesText(places)} ${span}`,
       read.length < nodeCount && `Only ${read.length} of ${nodeCount} nodes could be read (${nodesText(read)})`,

@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
+import { worldOf } from '../../../test/support/demo-world.ts';
 import { openHarness } from '../../../test/support/harness.ts';
 import { DAY } from '../../util/time/durations.ts';
 
@@ -7,6 +8,9 @@ async function unusedOnServer(change = (_server) => undefined) {
   const h = await openHarness({ frozenClock: true, backupServer: {} });
   onTestFinished(() => h.close());
   const server = h.backupServer();
+  // While a share is dead, no removed guest's backups are listed.
+  const { storages } = worldOf(h.demo);
+  storages.splice(0, Number.POSITIVE_INFINITY, ...storages.filter((storage) => storage.use('pve1').active));
   const groups = server.world.datastores
     .flatMap(({ namespaces }) => [...namespaces.values()])
     .find((some) => some.some(({ id }) => id === '120'));
