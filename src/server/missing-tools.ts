@@ -16,11 +16,12 @@ import { TOOL_INDEX } from './tool-index.ts';
  * - `everywhere`: whether it must not even mention them, because a small model tries any tool that it sees named
  * - `settings`: for each optional tool among them, the setting that would enable it
  * - `scopes`: for each tool that needs one, its `cluster=` argument
+ * - `isList`: which arguments to write in brackets
  *
  * @param runtime as limited to the caller
  * @param cluster the one that is answering, if any
  */
-export function missingTools({ settings, isLimited, lacksClusters }: Runtime, cluster?: string): MissingTools {
+export function missingTools({ settings, isLimited, lacksClusters, isForModel }: Runtime, cluster?: string): MissingTools {
   const clusterToolsets = cluster === undefined ? undefined : settings.clusters.get(cluster)?.toolsets;
   const clusterTools = TOOL_INDEX.filter(({ toolset }) => toolset !== BACKUP_SERVER_TOOLSET);
   const missing = [
@@ -40,7 +41,15 @@ export function missingTools({ settings, isLimited, lacksClusters }: Runtime, cl
     everywhere: settings.small === true,
     settings: new Map(couldBeEnabled.map(({ name, toolset }) => [name, toolsetsSetting([...settings.toolsets, toolset])])),
     scopes: new Map(needClusterArgument.map(({ name }) => [name, `cluster=${cluster}`])),
+    isList: isForModel ? isListParameter : undefined,
   };
+}
+
+/** Says what the schemas do, which aren't loaded here. */
+export function isListParameter(tool: string, name: string): boolean {
+  if (name === 'vmid') return tool.startsWith('get_guest') || tool === 'list_snapshots';
+  if (name === 'state') return tool === 'check_backup_coverage';
+  return ['area', 'check', 'fields', 'sections', 'series', 'where'].includes(name);
 }
 
 /** Returns e.g. `PROXMOX_TOOLSETS=default,ceph`. It lists all the toolsets, because the setting replaces the default. */

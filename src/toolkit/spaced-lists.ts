@@ -13,7 +13,8 @@ const COMMA_OUTSIDE_CONDITIONS = /(?<=^|^all|['",]),|,(?= ?(?:$|all$|['",]))/;
 
 /** `where=` keeps most commas, since only its own syntax can tell whether `net0~bridge=vmbr0,tag=20` is one condition or two. */
 export function splitAtCommas(parameter: string, text: string): readonly string[] {
-  return text.split(parameter === 'where' ? COMMA_OUTSIDE_CONDITIONS : ',').map((item) => item.trim());
+  const list = text.replace(/^\[(.*)\]$/s, '$1');
+  return list.split(parameter === 'where' ? COMMA_OUTSIDE_CONDITIONS : ',').map((item) => item.trim());
 }
 
 export function splitAtSpaces(text: string): readonly string[] {

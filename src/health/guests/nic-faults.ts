@@ -5,6 +5,8 @@ import { isBridge } from '../../models/nodes/network-faults.ts';
 import { isUnapplied, runningInterfaces } from '../../models/nodes/running-network.ts';
 import { carriesVlan } from '../../models/placement/obstacles/network.ts';
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';
+import { isActive } from '../../pve/inventory/guest-state.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { NodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { findVnet, isInZone, type Vnet, type ZonesAndVnets } from '../../pve/sdn/vnets.ts';
 import type { GuestFault } from './each-guest.ts';
@@ -18,12 +20,19 @@ const REMOVAL_IS_PENDING: StateAdvice = {
   remark: 'move the guest to another bridge before then, or restore the bridge',
 };
 
+/** A guest that runs may have its bridge from interfaces.d, which the API doesn't show. */
+const UNLISTED = {
+  happened: "Guest uses a bridge that its node doesn't list",
+  headline: "Guest <label> uses a bridge that <node> doesn't list",
+};
+
 export function findMissingBridge(
   { key, bridge }: GuestNic,
-  node: string,
+  guest: Guest,
   network: NodeNetwork | undefined,
   sdn: ZonesAndVnets,
 ): GuestFault | undefined {
+  const { node } = guest;
   // The API hides bridges from tokens without SDN.Audit.
   if (bridge === undefined || network === undefined || network.hidesBridges === true || !network.interfaces.some(isBridge))
     return undefined;
@@ -37,7 +46,7 @@ export function findMissingBridge(
   const vnet = findVnet(bridge, sdn);
   if (isOnNode(vnet, node)) return undefined;
   if (isOnNode(findVnet(bridge, sdn, 'edited'), node)) return unapplied;
-  if (vnet?.zone === undefined) return missing;
+  if (vnet?.zone === undefined) return isActive(guest) ? { ...missing, ...UNLISTED } : missing;
   return {
     fault: key,
     evidence: `${key} on VNet ${bridge}, whose zone ${vnet.zone.id} doesn't include ${node}`,

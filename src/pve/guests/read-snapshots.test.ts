@@ -16,8 +16,8 @@ test('snapshots are in tree order, without the pseudo snapshot', () => {
     ['c', 2],
     ['other', 1],
   ]);
-  expect(tree.snapshots[0]).toMatchObject({ description: 'first', vmState: undefined, state: undefined });
-  expect(tree.snapshots[1]).toMatchObject({ state: 'delete' });
+  expect(tree.snapshots[0]).toMatchObject({ description: undefined, hasDescription: true, vmState: undefined, state: undefined });
+  expect(tree.snapshots[1]).toMatchObject({ state: 'delete', hasDescription: false });
   expect(tree.snapshots[2]).toMatchObject({ time: 30, vmState: true });
 });
 
@@ -38,3 +38,6 @@ test('the pseudo snapshot alone means no snapshots', () => {
   expect(parseSnapshots([{ name: 'current', running: 0 }])).toEqual({ snapshots: [], parentOfCurrent: undefined });
   expect(() => parseSnapshots(null)).toThrow('not a list');
 });
+
+test('a description is read only if notes are shown', () =>
+  expect(parseSnapshots([{ name: 'a', description: ' first\n' }], true).snapshots).toMatchObject([{ description: 'first' }]));

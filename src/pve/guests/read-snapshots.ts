@@ -15,7 +15,9 @@ export interface Snapshot {
   readonly time: number | undefined;
   /** Whether the snapshot includes RAM; undefined for containers. */
   readonly vmState: boolean | undefined;
+  /** Its notes; undefined if they are withheld. */
   readonly description: string | undefined;
+  readonly hasDescription: boolean;
   /**
    * `prepare` while the snapshot is being created, or `delete` while it is being removed. May remain set if the operation failed.
    */
@@ -37,10 +39,10 @@ export interface SnapshotTree {
 export async function readSnapshots(call: Call, guest: Guest): Promise<SnapshotTree> {
   const where = { node: guest.node, vmid: guest.vmid };
   const { data } = await call.get(`/nodes/{node}/${guest.type}/{vmid}/snapshot`, where);
-  return parseSnapshots(data);
+  return parseSnapshots(data, call.session.showsNotes);
 }
 
-export function parseSnapshots(data: unknown): SnapshotTree {
+export function parseSnapshots(data: unknown, showsNotes = false): SnapshotTree {
   const byName = new Map<string, Omit<Snapshot, 'depth'>>();
   let parentOfCurrent: string | undefined;
   for (const row of listOf(data, 'snapshots')) {
@@ -51,13 +53,14 @@ export function parseSnapshots(data: unknown): SnapshotTree {
       parentOfCurrent = parent;
       continue;
     }
-    const description = textOf(row['description'])?.trim();
+    const description = cleanText(textOf(row['description'])?.trim() ?? '');
     byName.set(name, {
       name,
       parent,
       time: timeOf(row['snaptime']),
       vmState: boolOf(row['vmstate']),
-      description: description === undefined || description === '' ? undefined : cleanText(description),
+      description: (showsNotes && description) || undefined,
+      hasDescription: description !== '',
       state: textOf(row['snapstate']),
     });
   }

@@ -6,6 +6,8 @@
  *     TASK OK                                               TASK OK
  *
  * Nothing marks where the notes end, so the rest of the entry goes too. A task's log is one entry, up to its result.
+ *
+ * sudo and cron log whole commands, such as `qm snapshot 100 old --description …`. Those end with their line.
  */
 
 import { continuesEntry } from '../text/journal-lines.ts';
@@ -13,6 +15,7 @@ import { continuesEntry } from '../text/journal-lines.ts';
 const WITHHELD = '[notes withheld]';
 const OPTION = '-description';
 const UPDATE = /\bupdate (?:VM|CT) \d+:/;
+const COMMAND = /\b((?:qm|pct|pvesh) .*?\s--?desc\w*)[ =].*/s;
 const TASK_RESULT = /^TASK (?:OK|ERROR|WARNINGS)/;
 
 /** A line of a log, in whichever form its endpoint gives it. */
@@ -32,7 +35,8 @@ export function withoutLoggedNotes(data: unknown): unknown {
     if (isInNotes && line?.mayContinue()) return line.withText(WITHHELD);
     const lead = line && textBeforeNotes(line.text);
     isInNotes = lead !== undefined;
-    return line && isInNotes ? line.withText(`${lead} ${WITHHELD}`) : item;
+    if (line && isInNotes) return line.withText(`${lead} ${WITHHELD}`);
+    return line?.text.includes('-desc') ? line.withText(line.text.replace(COMMAND, `$1 ${WITHHELD}`)) : item;
   });
 }
 

@@ -46,6 +46,8 @@ export const LIMIT_MS = {
   otherCluster: 10_000,
   /** Reading a backup server's privileges or prune jobs. The server may be down, which must not hold up an answer about the cluster. */
   backupServerAside: 2_000,
+  /** Reading up to 30 other guests' configurations, to find a duplicate address. Another node must not hold up the answer. */
+  peers: 1_500,
   /** Reading the time zone. A server that hangs must leave the call time for its answer. */
   timeZone: 2_500,
   /**

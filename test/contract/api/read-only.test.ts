@@ -111,7 +111,13 @@ describe('T18 only GET can be sent', () => {
       const source = (sourceOf.get(file) ?? '').replace(HARMLESS_IMPORT, '');
       return globals.test(source) || specifiersIn(source).some((specifier) => modules.test(specifier));
     });
-    expect(openers.filter((file) => !isHttpServer(file)).map(named)).toEqual(['api/http-client.ts']);
+    const authorities = join(SRC, 'api/system-authorities.ts');
+    expect(openers.filter((file) => !isHttpServer(file) && file !== authorities).map(named)).toEqual(['api/http-client.ts']);
+    // Node.js 20 has no such export, so this file must import the whole module. It takes nothing else from it.
+    expect(sourceOf.get(authorities)?.match(/.*\btls\b.*/g)).toEqual([
+      "import tls from 'node:tls';",
+      expect.stringContaining('const { getCACertificates: read } = tls as '),
+    ]);
     // The identity provider's keys are fetched with no method, body or headers, so with a GET that carries no token.
     const keys = join(SRC, 'server/http/provider-keys.ts');
     expect(sourceOf.get(keys)?.match(/\bfetch\(.*/g)).toEqual([

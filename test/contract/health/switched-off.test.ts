@@ -1,10 +1,12 @@
 /** Switching off a protection never earns "Resolved", and switching off the fault's cause does. */
+import { vdev, zfsPool } from 'fake-proxmox/world/disk-shapes.ts';
 import { describe, expect, test } from 'vitest';
 import { healthChecks } from '../../../src/health/all-checks.ts';
 import { changesAfter, newsOver } from '../../support/changes-after.ts';
 import { detail, details, guest, ha, job, NOW, node, replication, rule } from '../../support/health-facts.ts';
 import { reviewFrom } from '../../support/small-cluster.ts';
 import { CASES } from './all-cases.ts';
+import { pool } from './cases-disks.ts';
 
 const only = (...ids) => healthChecks.filter(({ id }) => ids.includes(id));
 const mapValues = (map, change) => new Map([...map].map(([key, value]) => [key, change(value)]));
@@ -56,6 +58,16 @@ const changeSyncs = (change) => (facts) => {
 };
 const unscheduleCopy = (copy) => ({ ...copy, state: 'missing', route: { ...copy.route, job: unscheduled(copy.route.job) } });
 
+const changeBonds = (change) => (facts) => ({
+  networks: mapValues(facts.networks, (network) => ({
+    ...network,
+    interfaces: network.interfaces.map((one) =>
+      one.type === 'bond' ? { ...one, ports: change(one.ports) } : { ...one, active: true, exists: true },
+    ),
+  })),
+});
+const mirror = (id, state = 'ONLINE') => vdev(`mirror-${id}`, { state }, vdev(`a${id}`, { state }), vdev(`b${id}`));
+
 const CHAT = { name: 'chat', enabled: true };
 const TO_CHAT = { name: 'm', enabled: true, targets: ['chat'] };
 const deliveredWith = (targets, matcher) => () => ({
@@ -72,6 +84,8 @@ const HA_GUEST_CHECKS = 'H01 H02 H10 H13 H14 H15 H17 G16 G18';
 
 /** Each way to switch something off, with the checks whose cases then pass or get milder. */
 const SWITCH_OFFS = [
+  ["a mirror's faulted disk is detached", 'D03', () => pool(zfsPool([vdev('b')]))],
+  ["a bond's dead link is removed", 'W05', changeBonds((ports) => ports.slice(0, 1))],
   [
     "the datacenter's firewall is switched off",
     'F02 F03 F04 F06 F07 F08 F09 F12 F13',
@@ -312,6 +326,8 @@ describe('a real repair is still resolved', () => {
     ['PVE-B13', 'its guest is deleted', () => ({ details: details(), allGuests: [], guests: [], jobs: [] })],
     ['PVE-H07', 'its rules are removed', (facts) => ({ ha: { ...facts.ha, rules: [], groups: [] } })],
     ['PVE-H10', 'the guest is meant to be off', () => ({ ha: ha({ 'vm:100': 'stopped' }, { requested: 'stopped' }) })],
+    ['PVE-D03', 'the disk is replaced', () => pool(zfsPool([mirror(0)]))],
+    ['PVE-W05', 'another link replaces the dead one', changeBonds(([first]) => [first, first === 'a' ? 'd' : 'b'])],
     ['PVE-H01', 'the guest runs again', () => ({ ha: ha({ 'vm:100': 'started' }) })],
     [
       'PVE-B09',
@@ -336,6 +352,16 @@ describe('a real repair is still resolved', () => {
       changeSyncs((copies) => copies.map((copy) => ({ ...unscheduleCopy(copy), state: 'current' }))),
     ],
   ])('%s, if %s', (id, _, change) => expect(kindsAfter(id, change)).toEqual(['resolved']));
+
+  test.each([
+    ['one of two mirrors keeps its second disk', [mirror(0, 'FAULTED'), mirror(1)], [mirror(0), mirror(1)], 'resolved'],
+    ['unless it loses it', [mirror(0, 'FAULTED'), mirror(1)], [vdev('b0'), mirror(1)], 'no_longer_listed'],
+    ['a single disk was there before', [mirror(0, 'FAULTED'), vdev('c')], [mirror(0), vdev('c')], 'resolved'],
+    ['the pool never had a mirror', [vdev('c', { state: 'DEGRADED' })], [vdev('c')], 'resolved'],
+  ])('PVE-D03, if %s', (_, before, after, kind) => {
+    const first = pool(zfsPool(before, { state: 'DEGRADED' }));
+    expect(kindsAfter('PVE-D03', () => pool(zfsPool(after)), first)).toEqual([kind]);
+  });
 
   test('PVE-B14, if a deleted guest is taken off its job, but not if an existing one is', () => {
     const kinds = (guests) => kindsAfter('PVE-B14', () => ({ ...withoutGuest, guests }), failingGuests);

@@ -45,20 +45,25 @@ async function packAndInstall(folder: string, built: boolean): Promise<string[]>
   return [join(folder, 'node_modules/.bin/mcp-proxmox')];
 }
 
+/** npm 12 installs from a git URL only with this. Older ones ignore it. */
+const ALLOW_GIT = '--allow-git=all';
+
 /** Each way installs into `folder`, and returns the command that starts the program. */
 const WAYS: Record<string, (folder: string) => Promise<string[]>> = {
   'npm install --global git+URL': async (folder) => {
-    await run(['npm', 'install', '--global', '--prefix', folder, url], folder);
+    await run(['npm', 'install', '--global', '--prefix', folder, ALLOW_GIT, url], folder);
     return [join(folder, 'bin/mcp-proxmox')];
   },
   'npm install git+URL': async (folder) => {
-    await run(['npm', 'install', url], folder);
+    await run(['npm', 'install', ALLOW_GIT, url], folder);
     return [join(folder, 'node_modules/.bin/mcp-proxmox')];
   },
   // npx would build anew for each of the five commands, so it runs once and the others use what it installed.
   'npx git+URL': async (folder) => {
-    await run(['npx', '--yes', url, '--version'], folder);
-    const installed = (await run(['npx', '--yes', '--package', url, '--call', 'command -v mcp-proxmox'], folder)).trim();
+    await run(['npx', '--yes', ALLOW_GIT, url, '--version'], folder);
+    const installed = (
+      await run(['npx', '--yes', ALLOW_GIT, '--package', url, '--call', 'command -v mcp-proxmox'], folder)
+    ).trim();
     return [installed];
   },
   'npm pack without a build': (folder) => packAndInstall(folder, false),

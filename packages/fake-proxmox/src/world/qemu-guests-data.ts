@@ -686,7 +686,7 @@ function pve2Guests(sink: CanarySink, now: number): GuestSpec[] {
       power: 'running',
       uptime: 4 * DAY,
       cpu: 0.0077,
-      memUse: 0.41,
+      memUse: 0.21,
       agent: agentAnswers(
         'ci-node',
         'ubuntu2404',
@@ -695,6 +695,7 @@ function pve2Guests(sink: CanarySink, now: number): GuestSpec[] {
       ),
       config: {
         agent: '1',
+        balloon: 1024,
         boot: 'order=scsi0',
         cipassword: plant(sink, '/nodes/pve2/qemu/124/cloudinit/dump', '$6$canaryCiNode$Gh7Jk1Lz4Xc8Vb2Nm5Qw9Er3Ty6Ui0Op'),
         ciuser: 'ubuntu',

@@ -10,7 +10,7 @@
  * A storage's `plugin` is its type.
  */
 
-import { inSentence } from '../../../answer/units.ts';
+import { formatBytes, inSentence, totalSize } from '../../../answer/units.ts';
 import { atLeast } from '../../../api/release.ts';
 import type { StorageRow } from '../../../pve/inventory/inventory.ts';
 import { LUN_PLUGINS } from '../../../pve/inventory/storage-kinds.ts';
@@ -18,7 +18,9 @@ import { groupBy } from '../../../util/collections/group-by.ts';
 import { contentOf } from '../../storage/unusable-storage.ts';
 import { worstWriteStop } from '../../storage/write-stop.ts';
 import { MOVE_VERDICT_RANK, type MoveVerdict } from '../verdict.ts';
+import { withZfsMargin } from '../zfs-margin.ts';
 import { type GuestOnTarget, type ParsedGuest, type Volume, volumeNames } from './parsed-guest.ts';
+import { volumesCopiedInFull } from './replication.ts';
 import { hasSnapshots, isMirrored } from './volumes.ts';
 
 /** The form in which a storage sends a volume that isn't in use. Nothing converts one into another. */
@@ -56,7 +58,7 @@ interface Receivers {
 }
 
 interface NoReceiver extends Transfer {
-  readonly verdict: 'no' | 'unknown';
+  readonly verdict: 'no' | 'risky' | 'unknown';
 }
 
 /**
@@ -73,17 +75,42 @@ export function judgeTransfer(onTarget: GuestOnTarget, volumes: readonly Volume[
 
   const writable = writableStorages(onTarget);
   const volumesByStorage = groupBy(volumes, ({ storage }) => storage);
-  const results = [...volumesByStorage.values()].map((storageVolumes) =>
-    judgeOneStorage(onTarget, storageVolumes, writable, way),
-  );
+  const results = [...volumesByStorage.values()]
+    .map((storageVolumes) => judgeOneStorage(onTarget, storageVolumes, writable, way))
+    .map((result) => (result.verdict === 'yes' ? keepLargeEnough(onTarget, result, volumes) : result));
 
   // The worst result counts.
   const refused = results.find((result): result is NoReceiver => result.verdict === 'no');
+  const tooSmall = results.find((result): result is NoReceiver => result.verdict === 'risky');
   const doubtful = results.findLast((result): result is NoReceiver => result.verdict === 'unknown');
   if (refused !== undefined) return refused;
+  if (tooSmall !== undefined) return tooSmall;
   if (doubtful !== undefined) return doubtful;
   const receivers = new Set(results.flatMap((result) => (result.verdict === 'yes' ? result.receivers : [])));
   return { verdict: 'yes', detail: `choose a target storage: ${[...receivers].join(', ')}` };
+}
+
+/** Keeps the receivers with room for all these volumes, beside those that go there anyway, since one storage may be chosen for all. */
+function keepLargeEnough(onTarget: GuestOnTarget, { receivers }: Receivers, volumes: readonly Volume[]): Receivers | NoReceiver {
+  const lackOn = (storage: string): string | undefined => {
+    const sameName = volumesCopiedInFull(onTarget).filter((volume) => volume.storage === storage);
+    return describeLackOfSpace(onTarget, storage, [...volumes, ...sameName]);
+  };
+  const largeEnough = receivers.filter((storage) => lackOn(storage) === undefined);
+  if (largeEnough.length > 0) return { verdict: 'yes', receivers: largeEnough };
+  const freeOn = (storage: string): number => onTarget.parsed.model.facts.freeSpace?.get(onTarget.host.node)?.get(storage) ?? 0;
+  const [roomiest = ''] = receivers.toSorted((a, b) => freeOn(b) - freeOn(a));
+  // This is only a risk, because thin volumes may need less than their full size.
+  return { verdict: 'risky', detail: lackOn(roomiest) ?? '' };
+}
+
+/** Says that a storage of the target is too small for these volumes. Undefined if it isn't, or if its free space is unknown. */
+export function describeLackOfSpace({ parsed: { model }, host }: GuestOnTarget, storage: string, volumes: readonly Volume[]) {
+  const free = model.facts.freeSpace?.get(host.node)?.get(storage);
+  const size = totalSize(volumes);
+  if (free === undefined || withZfsMargin(size, model.storages.get(storage)) <= free) return undefined;
+  const overhead = size <= free ? " plus ZFS's overhead" : '';
+  return `${formatBytes(size)}${overhead} to copy, but ${storage} on ${host.node} has only ${formatBytes(free)} free`;
 }
 
 /** Finds the storages of the target that can take all the volumes that the guest has on one storage. */
