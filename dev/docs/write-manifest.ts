@@ -103,7 +103,7 @@ const VALUES = [
     variable: 'PROXMOX_NOTES',
     type: 'boolean',
     title: 'Show notes',
-    description: 'Lets answers show the notes of guests, nodes and the datacenter, which often hold passwords',
+    description: 'Lets answers show the notes of guests, snapshots, nodes and the datacenter, which often hold passwords',
     required: false,
     default: false,
   },

@@ -7,7 +7,8 @@ import type { ClusterSettings } from '../config/settings.ts';
 import { DEFAULT_TOOLSETS, SMALL_PRESET } from '../config/toolsets.ts';
 import { callTool } from './call-tool.ts';
 import { type Caller, scopeRuntime } from './caller.ts';
-import { missingTools } from './missing-tools.ts';
+import { listTools } from './list-tools.ts';
+import { isListParameter, missingTools } from './missing-tools.ts';
 
 const everything = await openHarness();
 const opened = [everything];
@@ -74,7 +75,7 @@ test('with several clusters, the setting is named once, and each step goes to it
   expect(all.settings).toHaveLength(1);
   expect(all.calls.map(([, args]) => args['cluster'])).toEqual(['lab', 'prod']);
   expect((await ask(both, 'get_guest_status', { cluster: 'prod', vmid: 114 })).calls).toEqual([
-    ['get_guest', { cluster: 'prod', vmid: '114' }],
+    ['get_guest', { cluster: 'prod', vmid: '[114]' }],
   ]);
   expect((await ask(both, 'get_guest', { cluster: 'prod', vmid: 99_999 })).calls).toEqual([
     ['list_guests', { cluster: 'prod' }],
@@ -104,4 +105,19 @@ test('a cluster without Ceph is not told of its tool', async () => {
   const absent = { status: 500, body: JSON.stringify({ data: null, message: 'binary not installed: /usr/bin/ceph-mon' }) };
   plain.demo.faults.add({ kind: 'changed', match: /\/ceph\b/, change: () => absent });
   expect((await ask(plain, ...CEPH)).settings).toEqual([]);
+});
+
+test('the parameters that are written as lists are those that the schemas have as lists', async () => {
+  const { runtime } = await open({ backupServer: {} });
+  const wrong = listTools(runtime).flatMap(({ name, inputSchema }) =>
+    Object.entries(inputSchema.properties ?? {})
+      .filter(([key, { type }]) => (type === 'array') !== isListParameter(name, key))
+      .map(([key]) => `${name} ${key}`),
+  );
+  expect(wrong).toEqual([]);
+});
+
+test("the small preset's descriptions offer no argument that its schemas lack", async () => {
+  const { runtime } = await open({ settings: { toolsets: SMALL_PRESET.toolsets, small: true } });
+  expect(listTools(runtime).filter(({ description }) => /\b(?:fields|limit|where|by)=/.test(description))).toEqual([]);
 });

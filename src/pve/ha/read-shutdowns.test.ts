@@ -31,3 +31,14 @@ test.each([
   const nodes = parseInventory([{ type: 'node', node: 'n1', status: 'offline' }]).nodes.map((node) => ({ ...node, responds }));
   expect([...(await readShutdowns(call, { nodes })).data.keys()]).toEqual(found);
 });
+
+test.each([
+  [0, ['n1']],
+  [3 * 3_600, []],
+])('with metrics until %i s after its bulk stop, the nodes that were shut down are %j', async (seconds, found) => {
+  const points = [-120, -60, 0].map((ago) => ({ time: STOP_ALL + seconds + ago, cpu: 0.1 }));
+  const responses = { '/cluster/tasks': [task('stopall', 0)], '/nodes/{node}/rrddata': points };
+  const call = stubCall((path) => responses[path] ?? []);
+  const { nodes } = parseInventory([{ type: 'node', node: 'n1', status: 'offline' }]);
+  expect([...(await readShutdowns(call, { nodes })).data.keys()]).toEqual(found);
+});

@@ -15,6 +15,12 @@ const OUTSIDE = { cidr: '192.0.2.13/24', cidr6: 'fd00:21::13/64' };
 const FAILED = new ApiError('malformed-answer', 'unreadable');
 const BRIDGE = { iface: 'vmbr0', type: 'bridge', active: 1, bridge_ports: 'eno1' };
 const withPort = (port: Row) => ({ '/nodes/n3/network': [BRIDGE, { iface: 'eno2', type: 'eth', ...INSIDE, ...port }] });
+const secondAddress = (cidr: string) => ({
+  '/nodes/n3/network': [
+    { ...BRIDGE, ...INSIDE },
+    { iface: 'eno2', type: 'eth', active: 1, cidr },
+  ],
+});
 const MEMBERS = [
   { type: 'cluster', name: 'small', quorate: 1 },
   ...[1, 2, 3].map((id) => ({ type: 'node', name: `n${id}`, online: 1, ip: `10.20.0.1${id}` })),
@@ -34,6 +40,8 @@ test.each<[string, ReturnType<typeof clusterOf>, Row, string]>([
   ['without a migration network', clusterOf(undefined, OUTSIDE), {}, 'yes'],
   ['like all others, outside', clusterOf('10.99.0.0/24', OUTSIDE), {}, 'yes'],
   ['inside by a port that is up', clusterOf(V4, OUTSIDE), withPort({ active: 1 }), 'yes'],
+  ['inside twice', clusterOf(V4, INSIDE), secondAddress('10.20.0.21/24'), 'unknown'],
+  ['inside with one address on two ports', clusterOf(V4, INSIDE), secondAddress(INSIDE.cidr), 'yes'],
   ['inside by a port that is down', clusterOf(V4, OUTSIDE), withPort({ exists: 1 }), 'unknown'],
   ['inside by an alias', clusterOf(V4, OUTSIDE), withPort({ iface: 'vmbr0:1', type: 'alias' }), 'yes'],
   ['inside by its address in the cluster', clusterOf(V4, {}), { '/cluster/status': MEMBERS }, 'yes'],

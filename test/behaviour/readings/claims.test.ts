@@ -1,0 +1,164 @@
+/** What an answer says where the API shows only part of the truth. */
+
+import { describe, expect, test } from 'vitest';
+import { DAY, HOUR, HomeLab, NOW } from '../../support/home-lab.ts';
+import { linesOf, openingOf } from '../../support/read-answer.ts';
+
+const dataOf = async (lab, tool: string, args = {}) => (await lab.ask(tool, args, { form: 'structured' })).structured;
+const rebootOf = async (lab) => (await dataOf(lab, 'get_node_status', { node: 'pve1', sections: ['reboot'] })).reboot;
+
+test.each([
+  ["lacks its series' package", ['helper', '6.14.8-2-pve-signed'], 'unknown'],
+  ['has it', ['helper', '6.14', '6.14.8-2-pve-signed'], 'yes'],
+  ['has a newer series', ['helper', '6.17', '6.17.2-1-pve-signed', '6.14.8-2-pve-signed'], 'yes'],
+  ['has no helper', ['6.14.8-2-pve-signed'], 'yes'],
+])('a reboot, if the list of kernels %s', async (_, endings, safe) => {
+  const lab = new HomeLab();
+  const installed = { CurrentState: 'Installed', OldVersion: '1' };
+  lab.responses['/nodes/{node}/apt/versions'] = [
+    { Package: 'proxmox-ve', RunningKernel: '6.14.8-2-pve', ...installed },
+    ...endings.map((ending) => ({ Package: `proxmox-kernel-${ending}`, ...installed })),
+  ];
+  expect(await rebootOf(lab)).toMatchObject({ safe });
+});
+
+test.each([
+  ['running', 'unknown', "doesn't list"],
+  ['stopped', undefined, "doesn't exist"],
+])("a guest that is %s on a bridge that the node doesn't list", async (status, safe, words) => {
+  const lab = new HomeLab();
+  lab.addGuest(100, { status, config: { net0: 'virtio=BC:24:11:00:00:01,bridge=vmbr7' } });
+  if (safe) expect(await rebootOf(lab)).toMatchObject({ safe });
+  expect(openingOf((await lab.ask('get_guest', { vmid: 100 })).text)).toContain(words);
+});
+
+test.each([{}, { node: 'pve1' }])('S20 with %j finds a mounted directory that has just gone', async (args) => {
+  const lab = new HomeLab();
+  lab.storages.push({
+    storage: 'usb',
+    type: 'dir',
+    path: '/mnt/usb',
+    is_mountpoint: 'yes',
+    content: 'backup',
+    total: 9e12,
+    used: 1,
+  });
+  lab.responses['/nodes/{node}/storage'] = lab.storages.map((row) => ({
+    ...row,
+    enabled: 1,
+    active: Number(row.storage !== 'usb'),
+  }));
+  const { findings } = await dataOf(lab, 'check_health', { check: ['S20'], ...args });
+  expect(findings).toMatchObject([{ id: 'PVE-S20', on: [expect.stringContaining('usb')] }]);
+});
+
+describe('a running clone with the same address', () => {
+  function labWithClone(others = 0) {
+    const lab = Object.assign(new HomeLab(), { nodes: ['pve1', 'pve2'] });
+    const config = (vmid) => ({ net0: `name=eth0,bridge=vmbr0,hwaddr=BC:24:11:00:00:${vmid - 90},ip=10.0.0.50/24` });
+    lab.addGuest(100, { type: 'lxc', address: '10.0.0.50', config: config(100) });
+    lab.addGuest(101, { type: 'lxc', address: '10.0.0.50', config: config(101), row: { node: 'pve2' } });
+    for (let at = 0; at < others; at += 1) lab.addGuest(102 + at);
+    return lab;
+  }
+
+  test('is found in a small cluster', async () => {
+    expect(openingOf((await labWithClone().ask('get_guest', { vmid: 100 })).text)).toContain('10.0.0.50');
+  });
+
+  test('is said to be skipped in a large one', async () => {
+    expect(openingOf((await labWithClone(29).ask('get_guest', { vmid: 100 })).text)).toContain('duplicate addresses');
+  });
+
+  test("doesn't hold up the answer if its node hangs", async () => {
+    const lab = Object.assign(labWithClone(), { isLost: ({ path }) => path.includes('/101/') });
+    const { text, ms } = await lab.ask('get_guest', { vmid: 100 });
+    expect(ms).toBeLessThan(2_000);
+    expect([linesOf(text, 'Problem'), linesOf(text, 'Coverage')]).toEqual([[], [expect.stringContaining('other guests')]]);
+  });
+});
+
+describe('after a crash 20 minutes ago', () => {
+  /** The node was down for five minutes. Guest 100 last had a figure so many seconds before that. */
+  function labAfterCrash(lastRan: number, ranAgain = false) {
+    const lab = new HomeLab();
+    lab.addGuest(100, { status: 'stopped', config: { onboot: 0 } });
+    lab.addTask('qmstart', 100, 3 * DAY);
+    lab.addTask('startall', '', 1_180);
+    const history = (hasFigure) =>
+      Array.from({ length: 60 }, (_, at) => 60 * (59 - at)).map((ago) => ({
+        time: NOW - ago,
+        cpu: hasFigure(ago) ? 0.1 : undefined,
+      }));
+    lab.responses = {
+      '/cluster/resources': [
+        { type: 'node', node: 'pve1', status: 'online', uptime: 1_200 },
+        { type: 'qemu', vmid: 100, node: 'pve1', name: 'g100', status: 'stopped' },
+      ],
+      '/nodes/{node}/rrddata': history((ago) => ago >= 1_500 || ago < 1_200),
+      '/nodes/{node}/qemu/{vmid}/rrddata': history((ago) => ago >= 1_500 + lastRan || (ranAgain && ago === 300)),
+    };
+    return lab;
+  }
+
+  test.each([
+    ['ran until then', labAfterCrash(0), true],
+    ['was already off', labAfterCrash(HOUR / 4), false],
+    ['was already off, and a backup has run it since', labAfterCrash(HOUR / 4, true), false],
+  ])('the timeline and G37 agree on a guest that %s', async (_, lab, isLeftOff) => {
+    const { summary, events } = await dataOf(lab, 'get_incident_timeline', { since: '1h' });
+    const { findings = [] } = await dataOf(lab, 'check_health', { check: ['G37'] });
+    const names = (text: string): boolean => /100 \(g100\) went down with pve1/.test(text);
+    const isBlamed = findings.some(({ evidence }) => evidence.includes('went down with'));
+    expect([names(summary), events.some(({ what }) => names(what)), isBlamed]).toEqual([isLeftOff, isLeftOff, isLeftOff]);
+  });
+});
+
+test.each([
+  ['vzdump', '', 'root@pam', /backup/],
+  ['stopall', '', 'root@pam', /all guests/],
+  ['vzdump', 101, 'root@pam', undefined],
+  ['vzdump', '', 'ann@pve', undefined],
+])('a shutdown within %s %s by %s', async (type, id, user, during) => {
+  const lab = new HomeLab();
+  lab.addGuest(100);
+  lab.addTask(type, id, 602);
+  lab.addTask('qmshutdown', 100, 600);
+  lab.tasks[0].user = user;
+  const { tasks } = await dataOf(lab, 'list_recent_tasks');
+  expect(tasks.find((task) => task.type === 'qmshutdown').during).toEqual(during && expect.stringMatching(during));
+});
+
+test('the counts are those of the rows', async () => {
+  const lab = new HomeLab();
+  const warning = (message: string) => ({ severity: 'HEALTH_WARN', summary: { message }, detail: [] });
+  const checks = {
+    MON_DOWN: warning('1/3 mons down'),
+    OSDMAP_FLAGS: warning('noout flag(s) set'),
+    RECENT_CRASH: warning('1 crash'),
+  };
+  lab.responses['/cluster/ceph/status'] = { health: { status: 'HEALTH_WARN', checks } };
+  const { text } = await lab.ask('check_health', { check: ['E01'] });
+  expect([/(\d+) warning/.exec(openingOf(text))[1], text.match(/^.*\t.*(?:mons down|noout|1 crash)/gm).length]).toEqual(['3', 3]);
+});
+
+test.each([
+  ['10.0.0.0/24', true],
+  ['10.0.0.100', false],
+])("a search for %s says that firewalls weren't searched: %s", async (query, isSaid) => {
+  const lab = new HomeLab();
+  lab.addGuest(100, { type: 'lxc', config: { net0: 'name=eth0,bridge=vmbr0,ip=10.0.0.100/24' } });
+  const { text } = await lab.ask('search_inventory', { query, deep: true });
+  expect([text.includes('g100'), linesOf(text, 'Note').join().includes('firewall aliases')]).toEqual([true, isSaid]);
+});
+
+test('the Hidden line names each container whose configuration is refused', async () => {
+  const lab = new HomeLab();
+  for (const vmid of [101, 103]) lab.addGuest(vmid, { type: 'lxc' });
+  lab.fails = (job) =>
+    /lxc.*(?:config|pending)$/.test(job.path)
+      ? { status: 403, reason: `Permission check failed (/vms/${lab.guestOf(job).vmid}, VM.Config.Options)` }
+      : undefined;
+  const { hidden } = await dataOf(lab, 'check_health', { check: ['G24'] });
+  expect(JSON.stringify(hidden).match(/\/vms\/\d+/g)).toEqual(['/vms/101', '/vms/103']);
+});
