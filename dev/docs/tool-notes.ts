@@ -132,7 +132,7 @@ export const TOOL_NOTES: Readonly<Record<string, readonly string[]>> = {
     'What someone may need is only counted, under `users_unknown`, with the `reason`:',
     '',
     "- A guest that could use it can't be read, as on an offline node, or its guest is locked or has a running task.",
-    "- Its VMID is in no guest here, but has a volume under 35 days old, so another host may be using it. A removed guest's backups therefore wait 35 days. To tell, all storages are read, also with `storage=`. Disks in ZFS and thin pools don't wait. While a shared storage can't be read, all such volumes do.",
+    "- Its VMID is in no guest here, but has a volume under 35 days old, so another host may be using it. A removed guest's backups therefore wait 35 days. To tell, all storages are read, also with `storage=`. Disks in ZFS and thin pools don't wait. While a shared storage is unreachable and not disabled, all such volumes do.",
     '- It is a backup from before the guest with its VMID was created. That guest may be the same machine, rebuilt.',
     '- It is a disk that no configuration has, but that was written in the last 12 hours, on a storage that can be shared.',
     '- A guest uses a file of that name on another storage, which may be the same folder.',

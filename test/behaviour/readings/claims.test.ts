@@ -11,6 +11,7 @@ test.each([
   ["lacks its series' package", ['helper', '6.14.8-2-pve-signed'], 'unknown'],
   ['has it', ['helper', '6.14', '6.14.8-2-pve-signed'], 'yes'],
   ['has a newer series', ['helper', '6.17', '6.17.2-1-pve-signed', '6.14.8-2-pve-signed'], 'yes'],
+  ["lacks a newer series' package", ['helper', '6.14', '6.17.2-1-pve-signed', '6.14.8-2-pve-signed'], 'unknown'],
   ['has no helper', ['6.14.8-2-pve-signed'], 'yes'],
 ])('a reboot, if the list of kernels %s', async (_, endings, safe) => {
   const lab = new HomeLab();
@@ -101,8 +102,17 @@ describe('after a crash 20 minutes ago', () => {
     return lab;
   }
 
+  /** The node crashed again, and has been up for five minutes. */
+  function labAfterTwoCrashes() {
+    const lab = labAfterCrash(0);
+    lab.addTask('startall', '', 280);
+    lab.responses['/cluster/resources'][0].uptime = 300;
+    return lab;
+  }
+
   test.each([
     ['ran until then', labAfterCrash(0), true],
+    ['ran until the first of two crashes', labAfterTwoCrashes(), true],
     ['was already off', labAfterCrash(HOUR / 4), false],
     ['was already off, and a backup has run it since', labAfterCrash(HOUR / 4, true), false],
   ])('the timeline and G37 agree on a guest that %s', async (_, lab, isLeftOff) => {

@@ -84,7 +84,7 @@ const HA_GUEST_CHECKS = 'H01 H02 H10 H13 H14 H15 H17 G16 G18';
 
 /** Each way to switch something off, with the checks whose cases then pass or get milder. */
 const SWITCH_OFFS = [
-  ["a mirror's faulted disk is detached", 'D03', () => pool(zfsPool([vdev('b')]))],
+  ["a mirror's faulted disk is detached", 'D03 D10', () => pool(zfsPool([vdev('b')]))],
   ["a bond's dead link is removed", 'W05', changeBonds((ports) => ports.slice(0, 1))],
   [
     "the datacenter's firewall is switched off",
