@@ -12,6 +12,7 @@ test.each([
   ['has it', ['helper', '6.14', '6.14.8-2-pve-signed'], 'yes'],
   ['has a newer series', ['helper', '6.17', '6.17.2-1-pve-signed', '6.14.8-2-pve-signed'], 'yes'],
   ["lacks a newer series' package", ['helper', '6.14', '6.17.2-1-pve-signed', '6.14.8-2-pve-signed'], 'unknown'],
+  ['has only an older series, without its package', ['helper', '6.8.12-1-pve-signed'], 'yes'],
   ['has no helper', ['6.14.8-2-pve-signed'], 'yes'],
 ])('a reboot, if the list of kernels %s', async (_, endings, safe) => {
   const lab = new HomeLab();
@@ -67,25 +68,57 @@ describe('a running clone with the same address', () => {
     expect(openingOf((await labWithClone().ask('get_guest', { vmid: 100 })).text)).toContain('10.0.0.50');
   });
 
+  test('is found among 30 guests on the other node', async () => {
+    const lab = labWithClone(28);
+    Object.assign(lab.guests[1], { vmid: 199 });
+    for (const guest of lab.guests.slice(1)) guest.row = { node: 'pve2' };
+    lab.takes = () => 20;
+    expect((await lab.ask('get_guest', { vmid: 100 })).text).toMatch(/Duplicate IP/);
+  });
+
   test('is said to be skipped in a large one', async () => {
     expect(openingOf((await labWithClone(29).ask('get_guest', { vmid: 100 })).text)).toContain('duplicate addresses');
+  });
+
+  test.each([
+    ['on its own node', 'pve1', 'tank'],
+    ['on a shared storage that is full', 'pve2', 'nas'],
+  ])('is waited for %s', async (_, node, storage) => {
+    const lab = Object.assign(labWithClone(), { takes: ({ path }) => (path.includes('/101/') ? 2_000 : 0) });
+    if (storage === 'nas') lab.storages.push({ storage, type: 'nfs', shared: 1, content: 'rootdir', total: 1e12, used: 0.98e12 });
+    for (const { config } of lab.guests) config.rootfs = config.rootfs.replace('tank', storage);
+    lab.guests[1].row.node = node;
+    expect((await lab.ask('get_guest', { vmid: 100 })).text).toMatch(/Duplicate IP/);
+  });
+
+  test("isn't waited for because of a local storage that it can't use", async () => {
+    const lab = Object.assign(labWithClone(), { isLost: ({ path }) => path.includes('/101/') });
+    lab.storages[1].used = 0.98 * lab.storages[1].total;
+    expect((await lab.ask('get_guest', { vmid: 100 })).ms).toBeLessThan(2_000);
   });
 
   test("doesn't hold up the answer if its node hangs", async () => {
     const lab = Object.assign(labWithClone(), { isLost: ({ path }) => path.includes('/101/') });
     const { text, ms } = await lab.ask('get_guest', { vmid: 100 });
     expect(ms).toBeLessThan(2_000);
+    expect(openingOf(text)).toContain('duplicate addresses');
     expect([linesOf(text, 'Problem'), linesOf(text, 'Coverage')]).toEqual([[], [expect.stringContaining('other guests')]]);
   });
 });
 
 describe('after a crash 20 minutes ago', () => {
+  /** Adds a boot's task. Its UPID holds the node's uptime of 20 s, in hundredths. */
+  function addBoot(lab, age: number): void {
+    lab.addTask('startall', '', age - 20);
+    for (const task of lab.tasks) if (task.type === 'startall') task.upid = task.upid.replace('0000B000', '000007D0');
+  }
+
   /** The node was down for five minutes. Guest 100 last had a figure so many seconds before that. */
   function labAfterCrash(lastRan: number, ranAgain = false) {
     const lab = new HomeLab();
     lab.addGuest(100, { status: 'stopped', config: { onboot: 0 } });
     lab.addTask('qmstart', 100, 3 * DAY);
-    lab.addTask('startall', '', 1_180);
+    addBoot(lab, 1_200);
     const history = (hasFigure) =>
       Array.from({ length: 60 }, (_, at) => 60 * (59 - at)).map((ago) => ({
         time: NOW - ago,
@@ -103,16 +136,24 @@ describe('after a crash 20 minutes ago', () => {
   }
 
   /** The node crashed again, and has been up for five minutes. */
-  function labAfterTwoCrashes() {
+  function labAfterTwoCrashes(startStatus = undefined) {
     const lab = labAfterCrash(0);
-    lab.addTask('startall', '', 280);
+    if (startStatus !== undefined) lab.addTask('qmstart', 100, 1_000, startStatus);
+    addBoot(lab, 300);
     lab.responses['/cluster/resources'][0].uptime = 300;
     return lab;
   }
 
+  test("a crash before the timeline's period isn't blamed on a later boot", async () => {
+    const lab = labAfterTwoCrashes();
+    expect((await dataOf(lab, 'get_incident_timeline', { since: '10m' })).summary).not.toContain('still off');
+  });
+
   test.each([
     ['ran until then', labAfterCrash(0), true],
     ['ran until the first of two crashes', labAfterTwoCrashes(), true],
+    ['then failed to start', labAfterTwoCrashes('no such volume'), true],
+    ['was started after the first, and ended by itself', labAfterTwoCrashes('OK'), false],
     ['was already off', labAfterCrash(HOUR / 4), false],
     ['was already off, and a backup has run it since', labAfterCrash(HOUR / 4, true), false],
   ])('the timeline and G37 agree on a guest that %s', async (_, lab, isLeftOff) => {

@@ -33,3 +33,11 @@ test.each([
   expect(target.live_migration).toBe(verdict);
   expect(/target storage: ([\w, ]+)/.exec(JSON.stringify(target))?.[1].split(', ')).toEqual(offered);
 });
+
+test('a disk that goes to the storage of its own name leaves less room for the others', async () => {
+  const big = { storage: 'big', type: 'lvmthin', vgname: 'big', thinpool: 'data', content: 'images', nodes: 'n1' };
+  const config = { scsi0: 'big:vm-100-disk-0,size=400G', scsi1: 'lvm:vm-100-disk-1,size=400G' };
+  const rows = ['lvm', 'local', 'tank', 'nas'].map((storage, at) => ({ storage, active: 1, avail: (at ? 100 : 668) * GIB }));
+  const target = await moveToN2({ guests: { 100: { config } }, storages: [big] }, { '/nodes/n2/storage': rows });
+  expect(target.live_migration).toBe('risky');
+});
