@@ -15,7 +15,8 @@ import { continuesEntry } from '../text/journal-lines.ts';
 const WITHHELD = '[notes withheld]';
 const OPTION = '-description';
 const UPDATE = /\bupdate (?:VM|CT) \d+:/;
-const COMMAND = /\b((?:qm|pct|pvesh) .*?\s--?desc\w*)[ =].*/s;
+const COMMAND = /\b(?:qm|pct|pvesh) /;
+const OPTION_OF_COMMAND = /(\s--?desc\w*)[ =].*/s;
 const TASK_RESULT = /^TASK (?:OK|ERROR|WARNINGS)/;
 
 /** A line of a log, in whichever form its endpoint gives it. */
@@ -36,7 +37,7 @@ export function withoutLoggedNotes(data: unknown): unknown {
     const lead = line && textBeforeNotes(line.text);
     isInNotes = lead !== undefined;
     if (line && isInNotes) return line.withText(`${lead} ${WITHHELD}`);
-    return line?.text.includes('-desc') ? line.withText(line.text.replace(COMMAND, `$1 ${WITHHELD}`)) : item;
+    return line?.text.includes('-desc') ? line.withText(withoutCommandsNotes(line.text)) : item;
   });
 }
 
@@ -60,4 +61,9 @@ function parseLine(item: unknown, isLast: boolean): Line | undefined {
   if (!('t' in item) || typeof item.t !== 'string') return undefined;
   const text = item.t;
   return { text, mayContinue: () => !(isLast && TASK_RESULT.test(text)), withText: (t) => ({ ...item, t }) };
+}
+
+function withoutCommandsNotes(text: string): string {
+  const at = text.search(COMMAND);
+  return at < 0 ? text : text.slice(0, at) + text.slice(at).replace(OPTION_OF_COMMAND, `$1 ${WITHHELD}`);
 }

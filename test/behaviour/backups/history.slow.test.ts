@@ -121,11 +121,11 @@ describe('a storage', () => {
   test.each([
     [{ name: 'renamed' }, 'covered'],
     [{ path: '/mnt/nas/' }, 'covered'],
-    [{ path: '/mnt' }, NONE],
+    [{ path: '/mnt' }, 'hidden'],
     [{ type: 'pbs', path: undefined }, NONE],
     [{ path: '/mnt', 'content-dirs': 'iso=x,backup=nas/dump' }, 'covered'],
     [{ path: '/mnt', 'content-dirs': { iso: 'x', backup: 'nas/dump' } }, 'covered'],
-    [{ path: '/mnt', 'content-dirs': { iso: 'nas/dump' } }, NONE],
+    [{ path: '/mnt', 'content-dirs': { iso: 'nas/dump' } }, 'hidden'],
     [{ state: 'asleep' }, 'covered'],
     [{ state: 'disabled' }, 'covered'],
     [{ state: 'dead' }, 'unreachable'],

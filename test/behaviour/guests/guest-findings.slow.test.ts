@@ -93,8 +93,8 @@ test('what keeps a guest from working leads its first line, even if a missing ba
 });
 
 describe('a healthy guest', () => {
-  test("costs the same on a cluster of any size, and neither the node's services nor another guest is read", async () => {
-    const few = await ask({ guests: { 100: onTank, ...neighbours(2) } });
+  test("costs the same on any cluster of over 30 guests, and neither the node's services nor another guest is read", async () => {
+    const few = await ask({ guests: { 100: onTank, ...neighbours(30) } });
     const many = await ask({ guests: { 100: onTank, ...neighbours(200) } });
     expect(few.alarms).toEqual([]);
     expect(many.paths.toSorted()).toEqual(few.paths.toSorted());
@@ -109,7 +109,7 @@ describe('a healthy guest', () => {
 
   test("shows a warning about its storage, but doesn't lead with it or ask for the services", async () => {
     const filling = { '/nodes/n1/disks/zfs': [{ name: 'tank', health: 'ONLINE', size: 100 * GIB, alloc: 85 * GIB }] };
-    const { text, alarms, paths } = await ask({ guests: { 100: onTank, ...neighbours(2) } }, filling);
+    const { text, alarms, paths } = await ask({ guests: { 100: onTank, ...neighbours(30) } }, filling);
     expect(alarms).toEqual(['PVE-D04']);
     expect(headlineOf(text)).not.toContain('tank');
     expect(paths.filter(isCostly)).toEqual([]);
@@ -148,7 +148,7 @@ describe('what it rests on', () => {
 });
 
 describe('a small problem costs few requests', () => {
-  const cluster = { guests: { 100: { config: { ...onTank.config, agent: '1' } }, ...neighbours(20) } };
+  const cluster = { guests: { 100: { config: { ...onTank.config, agent: '1' } }, ...neighbours(30) } };
   const clock = (ahead: number) => ({
     '/nodes/n1/qemu/100/agent/get-osinfo': { result: {} },
     '/nodes/n1/qemu/100/agent/get-time': { result: (Date.now() + 1000 * ahead) * 1e6 },
@@ -179,15 +179,16 @@ describe('a small problem costs few requests', () => {
   });
 
   test('a wrong setting explains itself, but not a failed task beside it', async () => {
-    const guests = { 100: { config: { scsi0: 'tank:vm-100-disk-0,cache=unsafe', onboot: 1 } }, ...neighbours(20) };
+    const guests = { 100: { config: { scsi0: 'tank:vm-100-disk-0,cache=unsafe', onboot: 1 } }, ...neighbours(30) };
     const alone = await ask({ guests });
     const withTask = await ask({ guests }, failedTask('qmsnapshot', 'got timeout'));
     expect(alone.alarms).toEqual(['PVE-G27']);
-    expect([alone, withTask].map(({ paths }) => paths.filter(isCostly).length)).toEqual([0, 21]);
+    expect([alone, withTask].map(({ paths }) => paths.filter(isCostly).length)).toEqual([0, 31]);
   });
 
   test("a broken pool is graded by its own node's guests", async () => {
-    const { paths } = await ask({ guests: { 100: onTank, 101: {}, 102: { node: 'n2' } } }, pools('DEGRADED'));
+    const elsewhere = Object.fromEntries(Object.keys(neighbours(31)).map((vmid) => [vmid, { node: 'n2' }]));
+    const { paths } = await ask({ guests: { ...elsewhere, 100: onTank, 101: {} } }, pools('DEGRADED'));
     expect(paths.filter((path) => path.endsWith('/config'))).toEqual(['/nodes/n1/qemu/101/config']);
   });
 });
@@ -197,7 +198,7 @@ describe('once something is wrong', () => {
 
   test('the services are checked, and the guest is compared with the others', async () => {
     const services = { '/nodes/n1/services': [{ service: 'pvescheduler', state: 'failed', 'active-state': 'failed' }] };
-    const twins = { guests: { 100: onTank, 101: {} } };
+    const twins = { guests: { ...neighbours(30), 100: onTank, 101: {} } };
     expect((await ask(twins, services)).alarms).toEqual([]);
     expect((await ask(twins, { ...services, ...failed })).alarms.toSorted()).toEqual(['PVE-G20', 'PVE-N08']);
   });
@@ -302,7 +303,7 @@ describe('the first line', () => {
 describe("its node's load", () => {
   const history = (usual: object, lately: object, minutes = 120) =>
     Array.from({ length: 1_440 }, (_, at) => ({ time: NOW - (1_440 - at) * 60, ...usual, ...(at > 1_440 - minutes && lately) }));
-  const cluster = { guests: { 100: onTank, ...neighbours(2) } };
+  const cluster = { guests: { 100: onTank, ...neighbours(30) } };
   const writer = { '/nodes/n1/qemu/102/rrddata': history({ diskread: 0, diskwrite: 0 }, { diskwrite: 150e6 }) };
   const waiting = { '/nodes/n1/qemu/100/rrddata': history({ cpu: 0.1, pressureiosome: 0 }, { pressureiosome: 80 }) };
   const node = (lately: object, minutes?: number) => ({

@@ -53,7 +53,7 @@ describe("the worst alarm's own step", () => {
   });
 
   test('is not offered for a finding that is only worth knowing', async () => {
-    expect(await stepsTo('get_firewall_rules', { vmid: 120, area: ['firewall'] })).toHaveLength(1);
+    expect(await stepsTo('get_firewall_rules', { vmid: 104, area: ['firewall'] })).toHaveLength(1);
     expect(await stepsTo('get_firewall_rules', { vmid: 112, area: ['firewall'] })).toEqual([]);
   });
 

@@ -59,8 +59,9 @@ test.each([
   expect(await countRequests([read])).toBe(0);
 });
 
-test('check_health vmid= finds the duplicate that get_guest skips, and names what it skips itself', async () => {
-  const cluster = { nodes: { n1: { vmbr0: { bridge_ports: '' } } }, guests: { 100: {}, 101: {} } };
+test('check_health vmid= finds the duplicate that get_guest skips in a large cluster, and names what it skips itself', async () => {
+  const others = Object.fromEntries(Array.from({ length: 29 }, (_, at) => [102 + at, { config: { net0: undefined } }]));
+  const cluster = { nodes: { n1: { vmbr0: { bridge_ports: '' } } }, guests: { 100: {}, 101: {}, ...others } };
   const idsOf = ({ structured }) => structured.findings.map(({ id }) => id);
   expect(idsOf(await askSmall(cluster, 'get_guest', { vmid: 100 }))).not.toContain('PVE-G20');
   const health = await askSmall(cluster, 'check_health', { vmid: 100 });
