@@ -23,3 +23,7 @@ test.each([
   const withoutCluster = (columns) => columns.filter((column) => column !== 'cluster');
   expect(withoutCluster(ofBoth)).toEqual(withoutCluster(ofOne));
 });
+
+test("another table of several clusters keeps its tool's order", async () => {
+  expect((await headerOf('list_node_network', {})).slice(0, 2)).toEqual(['cluster', 'iface']);
+});

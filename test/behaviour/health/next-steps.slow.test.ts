@@ -53,6 +53,7 @@ describe("the worst alarm's own step", () => {
   });
 
   test('is not offered for a finding that is only worth knowing', async () => {
+    // Neither guest is on pve2, whose own firewall would be the worst alarm.
     expect(await stepsTo('get_firewall_rules', { vmid: 104, area: ['firewall'] })).toHaveLength(1);
     expect(await stepsTo('get_firewall_rules', { vmid: 112, area: ['firewall'] })).toEqual([]);
   });
