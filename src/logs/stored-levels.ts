@@ -7,6 +7,8 @@ import { type LoginLine, WAY } from './logins.ts';
 
 /** Cron logs a line every hour, at the level of a login. */
 export const LONGEST_PAUSE_S = 2 * HOUR;
+/** What systemd says of a unit at that level. */
+const UNIT_STATUS = ['starting ', 'started ', 'finished '];
 const TIME_DAEMONS: readonly string[] = ['chronyd', 'systemd-timesyncd', 'ntpd'];
 
 /** Whether a line is as mild as a login's or a shutdown's. Text has no priorities, so there only cron's lines count. */
@@ -16,20 +18,24 @@ export function isMildLine({ priority, program }: Pick<JournalEntry, 'program' |
 
 /**
  * Watches a journal's entries, newest first, for a *pause*: over two hours of one boot without a mild line. The setting may have
- * changed within the period, so one pause is enough.
+ * changed within the period, so one pause is enough. Silence between two mild lines is none, because cron may have been off.
  *
  * @param upUntil when the newest boot is known to have been running
  */
 export function createLevelWatch(upUntil: number | undefined) {
   const seen = { cronLines: 0, mildLine: false, pause: false };
   let pauseEnd = upUntil === undefined ? undefined : { time: upUntil, boot: 0 };
+  let isAfterMildLine = false;
   const isPause = (start: number): boolean => pauseEnd !== undefined && pauseEnd.time - start > LONGEST_PAUSE_S;
   return {
     add(entry: JournalEntry, login: LoginLine | undefined): void {
       const isBanner = isFromKernel(entry) && entry.message.includes('linux version');
-      const isMild = isMildLine(entry) || (login !== undefined && !isLoggedAsError(login));
+      const isUnitStatus =
+        entry.priority === undefined && entry.program === 'systemd' && UNIT_STATUS.some((word) => entry.message.includes(word));
+      const isMild = isMildLine(entry) || isUnitStatus || (login !== undefined && !isLoggedAsError(login));
       if (pauseEnd?.boot !== entry.boot) pauseEnd = entry;
-      seen.pause ||= isPause(entry.time);
+      seen.pause ||= isPause(entry.time) && !(isMild && isAfterMildLine);
+      isAfterMildLine = isMild;
       seen.mildLine ||= isMild || (isBanner && entry.priority === undefined);
       if (entry.program === 'CRON') seen.cronLines += 1;
       if (isMild) pauseEnd = entry;

@@ -93,5 +93,7 @@ it("a guest on an offline node isn't reported as lost if the backup server can't
 
 it('a configuration shows the boot disk and labels the source of its notes', () => {
   expect(answer('full', 'get_guest_config', { vmid: 103 })).toContain('bootdisk: virtio0');
-  expect(answer('full', 'get_guest_config', { vmid: 101, snapshot: 'before-upgrade' })).toContain('The snapshot has a description');
+  expect(answer('full', 'get_guest_config', { vmid: 101, snapshot: 'before-upgrade' })).toContain(
+    'The snapshot has a description',
+  );
 });

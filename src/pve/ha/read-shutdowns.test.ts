@@ -34,6 +34,7 @@ test.each([
 
 test.each([
   [0, ['n1']],
+  [740, ['n1']],
   [3 * 3_600, []],
 ])('with metrics until %i s after its bulk stop, the nodes that were shut down are %j', async (seconds, found) => {
   const points = [-120, -60, 0].map((ago) => ({ time: STOP_ALL + seconds + ago, cpu: 0.1 }));

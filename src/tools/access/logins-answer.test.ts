@@ -89,6 +89,8 @@ test.each([
   ['had only warnings at first', [warning(200), ...hourly(100, 0)], true],
   ['has a milder line between its warnings', [...hourly(200, 0), warning(4), warning(1)], false],
   ['has its milder line before a short period', hourly(200, 1), false, { since: '30m' }],
+  ['is silent between milder lines', [...hourly(200, 100), ...hourly(24, 0)], false],
+  ['has warnings between them, for days', [...hourly(200, 100), warning(50), ...hourly(24, 0)], true],
   ['is an hour old', [warning(1), warning(0.5)], false],
   ['was off for a night', [...hourly(200, 12), banner(2.5), ...hourly(2, 0)], false],
   ['was off at first', [cron(200), banner(2.5), ...hourly(2, 0)], false],
