@@ -45,7 +45,7 @@ export function missingTools({ settings, isLimited, lacksClusters, isForModel }:
   };
 }
 
-/** Says what the schemas do, which aren't loaded here. */
+/** Whether a tool's schema has this parameter as a list. The schemas aren't loaded here, so a test compares the two. */
 export function isListParameter(tool: string, name: string): boolean {
   if (name === 'vmid') return tool.startsWith('get_guest') || tool === 'list_snapshots';
   if (name === 'state') return tool === 'check_backup_coverage';

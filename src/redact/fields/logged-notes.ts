@@ -63,6 +63,7 @@ function parseLine(item: unknown, isLast: boolean): Line | undefined {
   return { text, mayContinue: () => !(isLast && TASK_RESULT.test(text)), withText: (t) => ({ ...item, t }) };
 }
 
+/** Withholds the rest of a logged command from its `--description` on. */
 function withoutCommandsNotes(text: string): string {
   const at = text.search(COMMAND);
   return at < 0 ? text : text.slice(0, at) + text.slice(at).replace(OPTION_OF_COMMAND, `$1 ${WITHHELD}`);

@@ -45,9 +45,10 @@ interface Search {
 
 export function summariseLogins(rows: readonly Row[], sources: readonly Source[], search: Search) {
   const { read, nodeCount, period } = search;
-  const refusals = rows.filter(({ way }) => way === WAY.token || way === WAY.api);
+  const isRefusal = ({ way }: Row): boolean => way === WAY.token || way === WAY.api;
+  const refusals = rows.filter(isRefusal);
   const ofNodes = rows.filter(({ address }) => address === OWN_NODES);
-  const ofUsers = rows.filter((row) => row.address !== OWN_NODES && !refusals.includes(row));
+  const ofUsers = rows.filter((row) => row.address !== OWN_NODES && !isRefusal(row));
   const [failed, refused, failedOfNodes] = [failuresIn(ofUsers), failuresIn(refusals), failuresIn(ofNodes)];
   const blind = read.filter(({ hasOnlyWarnings }) => hasOnlyWarnings);
   // Failures are placed where they were found. "None" is said only of the journals that could show them.
