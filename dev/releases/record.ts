@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { csvColumns } from './csv-columns.ts';
-import { output, program, RELEASED_COLUMNS, RELEASED_SURFACE, sortSurface, surfaceOf } from './surface.ts';
+import { demoFlags, output, program, RELEASED_COLUMNS, RELEASED_SURFACE, sortSurface, surfaceOf } from './surface.ts';
 
 const [name, checkout = '.'] = process.argv.slice(2);
 if (name === undefined) throw new Error('usage: npm run record-release -- NAME [BUILT CHECKOUT]');
@@ -54,7 +54,7 @@ if (surface.flags.includes('accept --all-warnings')) save('accepted.json', accep
 function reportPage(): string {
   const bin = mkdtempSync(join(tmpdir(), 'record-'));
   symlinkSync(program(root), join(bin, 'mcp-proxmox'));
-  const args = [program(root), 'report', '--demo', '--fail-on', 'never'];
+  const args = [program(root), 'report', ...demoFlags(root), '--fail-on', 'never'];
   return execFileSync(process.execPath, args, { encoding: 'utf8', env: { PATH: bin } });
 }
 
@@ -62,7 +62,7 @@ function reportPage(): string {
 function acceptedFile(): string {
   const path = join(mkdtempSync(join(tmpdir(), 'record-')), 'accepted.json');
   for (const words of [['--all-warnings'], ['B13', '101', '--until', '2999-01-31']]) {
-    const args = [program(root), 'accept', ...words, '--reason', 'known', '--yes', '--demo'];
+    const args = [program(root), 'accept', ...words, '--reason', 'known', '--yes', ...demoFlags(root)];
     execFileSync(process.execPath, args, { env: { PROXMOX_ACCEPTED_FILE: path } });
   }
   return readFileSync(path, 'utf8');

@@ -56,10 +56,16 @@ function keysOf(schema: Schema, path: string): string[] {
   return keys.length === 0 ? [`${path} ${schema.type}`] : keys.flatMap(([key, inner]) => keysOf(inner, `${path}.${key}`));
 }
 
+/** The flags for the demo cluster that has every fault. Before 0.18.0, that was the only one. */
+export function demoFlags(root: string): readonly string[] {
+  const choices = output(root, 'demo', '--fault', 'list');
+  return choices.includes('everything') ? ['--demo', '--fault', 'everything'] : ['--demo'];
+}
+
 /** @param withFields whether to ask each tool for the values of `fields`, which takes a call for each */
 export async function surfaceOf(root: string, withFields: boolean): Promise<Surface> {
   const client = new Client({ name: 'surface', version: '1' });
-  const args = [program(root), '--demo', '--toolsets', 'all', '--structured'];
+  const args = [program(root), ...demoFlags(root), '--toolsets', 'all', '--structured'];
   await client.connect(new StdioClientTransport({ command: process.execPath, args, stderr: 'ignore' }));
   try {
     // The cast is safe: the SDK types a schema's properties as any JSON.

@@ -1,17 +1,13 @@
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, expect, it } from 'vitest';
 import { type Recipe, recipes } from '../../../dev/docs/recipe-list.ts';
 import { flagOf } from '../../../src/cli/shell/tool-words.ts';
-import { type Harness, openHarness } from '../../support/harness.ts';
+import { failedBackup, openDemo } from './demo.ts';
 import { keepPart } from './keep.ts';
 
-let auditor: Harness;
-let failed: string;
-
-beforeAll(async () => {
-  auditor = await openHarness({ frozenClock: true });
-  failed = auditor.demo.world.tasks.get('pve1')?.find((t) => t.type === 'vzdump' && t.status === 'job errors')?.upid ?? '';
-});
-afterAll(() => auditor.close());
+const company = await openDemo();
+const everything = await openDemo({ company: false });
+const failed = failedBackup(company);
+afterAll(() => Promise.all([company.close(), everything.close()]));
 
 it('docs/recipes.md shows questions, with calls that work', async () => {
   const page: string[] = [];
@@ -22,13 +18,14 @@ it('docs/recipes.md shows questions, with calls that work', async () => {
   keepPart('docs/recipes.md', 'questions', page.join('\n'));
 });
 
-async function row({ ask, note, calls, as = 'auditor' }: Recipe): Promise<string> {
+async function row({ ask, note, calls, needsEverything }: Recipe): Promise<string> {
   for (const { tool, args } of calls) {
-    const outcome = await auditor.as(as).call(tool, args);
+    const outcome = await (needsEverything ? everything : company).call(tool, args, { tables: true });
     expect(outcome.isError, `${ask}: ${outcome.text}`).toBe(false);
   }
   const shown = calls.map(({ tool, args }) => `[\`${commandOf(tool, args).replace(word(failed), 'UPID')}\`](tools/${tool}.md)`);
-  return `| ${ask} | ${shown.join(', then ')}${note === undefined ? '' : `. ${note}`} |`;
+  const remarks = [note, needsEverything && 'On the demo, add `--fault everything`.'].filter(Boolean).join(' ');
+  return `| ${ask} | ${shown.join(', then ')}${remarks && `. ${remarks}`} |`;
 }
 
 function commandOf(tool: string, args: Readonly<Record<string, unknown>>): string {

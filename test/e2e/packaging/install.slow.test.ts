@@ -79,7 +79,7 @@ it.skipIf(process.platform === 'win32').concurrent.for(Object.entries(WAYS))(
     writeFileSync(join(folder, 'package.json'), '{ "name": "elsewhere", "private": true }');
     const [program = ''] = await install(folder);
 
-    expect(await talkTo(program, ['--demo'], {})).toEqual(['pve1', 'pve2']);
+    expect(await talkTo(program, ['--demo'], {})).toEqual(['pve1', 'pve2', 'pve3']);
     expect(JSON.parse(await run([program, 'check', '--demo', '--json'], folder)).clusters).toHaveLength(1);
     expect(await run([program, 'demo'], folder)).toContain('pve3');
     // The demo cluster has critical findings, which the exit code reports.

@@ -27,7 +27,7 @@ describe.runIf(existsSync(cli))('the MCPB bundle', () => {
       // Expand the `__dirname` placeholder as a client would, and leave all settings empty, as if the user had entered nothing.
       const here = args.map((arg) => arg.replace('$' + '{__dirname}', unpacked));
       const settings = Object.fromEntries(Object.keys(env).map((name) => [name, '']));
-      expect(await talkTo(process.execPath, [...here, '--demo'], settings)).toEqual(['pve1', 'pve2']);
+      expect(await talkTo(process.execPath, [...here, '--demo'], settings)).toEqual(['pve1', 'pve2', 'pve3']);
     } finally {
       await rm(folder, { recursive: true, force: true });
     }

@@ -68,7 +68,7 @@ describe('the package', () => {
   it.each([process.execPath, ...NODES])('works with a real client on %s', async (node) => {
     const home = await mkdtemp(join(folder, 'home-'));
     const script = join(folder, 'node_modules/mcp-proxmox/dist/mcp-proxmox.mjs');
-    expect(await talkTo(node, [script, '--demo'], { HOME: home, USERPROFILE: home })).toEqual(['pve1', 'pve2']);
+    expect(await talkTo(node, [script, '--demo'], { HOME: home, USERPROFILE: home })).toEqual(['pve1', 'pve2', 'pve3']);
     // From Node 22 on, the program caches its compiled code in ~/.cache.
     const caches = existsSync(join(home, '.cache')) ? await readdir(join(home, '.cache')) : [];
     expect((await readdir(home)).filter((name) => name !== '.cache')).toEqual([]);

@@ -26,3 +26,10 @@ export function localTime(epochSeconds: number): string {
 export function localOffset(epochSeconds: number): number {
   return Date.parse(`${localTime(epochSeconds).replace(' ', 'T')}Z`) / 1000 - Math.floor(epochSeconds);
 }
+
+/** Whether it is between 08:00 and 17:00 on a weekday, on the nodes. */
+export function isOfficeHour(epochSeconds: number): boolean {
+  const local = new Date((epochSeconds + localOffset(epochSeconds)) * 1000);
+  const isWeekday = local.getUTCDay() >= 1 && local.getUTCDay() <= 5;
+  return isWeekday && local.getUTCHours() >= 8 && local.getUTCHours() < 17;
+}

@@ -54,7 +54,8 @@ export const REMARKS = {
 export const SCAN_LINES = {
   scrubbing: (since: number): string =>
     `scrub in progress since ${dateText(since)} 0B / 25.0M scanned, 0B / 25.0M issued 0B repaired, 0.00% done, no estimated completion time`,
-  scrubbed: (at: number, errors: number): string => `scrub repaired 0B in 00:00:02 with ${errors} errors on ${dateText(at)}`,
+  scrubbed: (at: number, errors: number, took = '00:00:02'): string =>
+    `scrub repaired 0B in ${took} with ${errors} errors on ${dateText(at)}`,
   cancelled: (at: number): string => `scrub canceled on ${dateText(at)}`,
   resilvering: (since: number): string =>
     `resilver in progress since ${dateText(since)} 0B / 25.0M scanned, 0B / 25.0M issued 0B resilvered, 0.00% done, no estimated completion time`,

@@ -134,8 +134,8 @@ export class Zpool {
   }
 
   /** Finishes a scrub, which lists the damage that exists. */
-  scrub(at: number): this {
-    this.scan = SCAN_LINES.scrubbed(at, this.damagedBlocks);
+  scrub(at: number, took?: string): this {
+    this.scan = SCAN_LINES.scrubbed(at, this.damagedBlocks, took);
     return this.readDamage();
   }
 
