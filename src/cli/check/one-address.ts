@@ -1,4 +1,4 @@
-/** The advice of `check` and setup for a cluster that is reached through only one of its nodes. */
+/** The advice of `check` for a cluster that is reached through only one of its nodes. */
 
 import { helpFor, settingName } from '../../api/settings-advice.ts';
 import { pve } from '../../pve/api/product.ts';
@@ -9,6 +9,10 @@ interface AddressAdvice {
   readonly text: string;
   /** The command that the text leads up to, if any. It stands on a line of its own, so that it can be copied. */
   readonly commands: readonly string[];
+}
+
+export function describeOneAddress(nodeCount: number): string {
+  return `There is only one address for ${nodeCount} nodes, so nothing can be read while that node is off.`;
 }
 
 /**
@@ -23,9 +27,9 @@ export function adviseOnOneAddress(
   const { targets, nodes = [], origin } = report;
   if (targets.length > 1 || nodes.length < 2 || origin === undefined) return undefined;
   const help = helpFor(pve.help, report);
-  const risk = `There is only one address for ${nodes.length} nodes, so nothing can be read while that node is off.`;
+  const risk = describeOneAddress(nodes.length);
   const byHand = `Add one or two nodes to ${settingName(help, 'URL')}. If you pin certificates, add theirs to ${settingName(help, 'TLS_FINGERPRINT')}.`;
   if (origin === 'configuration file') return { text: `${risk} ${byHand}`, commands: [] };
   const lead = origin === 'environment' ? `${byHand} Or run setup` : 'Run setup again';
-  return { text: `${risk} ${lead}, and enter two or three addresses, separated by commas:`, commands: [setupCommand()] };
+  return { text: `${risk} ${lead}, which offers the other nodes:`, commands: [setupCommand()] };
 }

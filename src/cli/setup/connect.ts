@@ -29,7 +29,7 @@ export interface Connected {
   readonly variables: Environment;
   /** The result of the last test. Undefined if the user went on without one. */
   readonly checked: ConnectionTestResult | undefined;
-  /** What the user must still run on the cluster. */
+  /** What the user must still do, such as run a command on the cluster. */
   readonly stepsLeft?: readonly string[];
 }
 

@@ -3,12 +3,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ConfigErrors } from '../../config/config-error.ts';
 import { loadSettings } from '../../config/load-settings.ts';
+import type { Settings } from '../../config/settings.ts';
 import { isSet } from '../../config/variables.ts';
 import { absoluteForClient } from '../configure-client.ts';
 import { UnusableFile } from '../replace-file.ts';
 import { type Connected, connect } from './connect.ts';
 import { type Dialog, Skipped } from './dialog.ts';
 import { offerBackupServer } from './offer-backup-server.ts';
+import { offerOtherNodes } from './offer-other-nodes.ts';
 import { describeConnection, reconnect, warnOfReplacement } from './reconnect.ts';
 import { readSettingsFile, type SettingsFile, savedAnswers } from './settings-file.ts';
 import { CLUSTER, SERVER, SERVER_ALONE, type SetupTarget } from './setup-targets.ts';
@@ -41,7 +43,8 @@ export async function setUpConnections(ui: Dialog, file: string): Promise<SavedS
 }
 
 async function setUpNew(ui: Dialog, suggestedFile: string, saved: SettingsFile | undefined): Promise<SavedSetup | undefined> {
-  const { target, variables, checked, stepsLeft } = await connect(ui, CLUSTER, { saved });
+  const connected = await connect(ui, CLUSTER, { saved });
+  const { target, variables, checked, stepsLeft } = await offerOtherNodes(ui, connected, saved);
   // The cluster is saved first, so that nothing that happens with the backup server can lose it.
   const file = await askAndWriteSettings(ui, suggestedFile, target.product, variables, checked);
   if (file === undefined) return undefined;
@@ -56,7 +59,7 @@ async function reviewSavedConnections(ui: Dialog, file: string, saved: SettingsF
   if (target === undefined) return offerConfigFile(ui, file, saved);
   const connected = await reconnect(ui, target, saved);
   if (connected === undefined) return undefined;
-  const kept = await saveChanges(ui, saved, connected);
+  const kept = await saveChanges(ui, saved, await offerOtherNodes(ui, connected, saved, { isPreselected: false }));
 
   let serverWorks = true;
   if (target === CLUSTER && isSaved(SERVER)) serverWorks = await reviewSavedBackupServer(ui, saved);
@@ -99,15 +102,15 @@ async function saveChanges(ui: Dialog, saved: SettingsFile, connected: Connected
 }
 
 /**
- * Loads the whole settings file as the server will, and returns its errors and warnings. Testing a connection doesn't cover
- * the other settings.
+ * Loads the whole settings file as the server will, because testing a connection doesn't cover the other settings. Returns
+ * its errors and warnings, and the settings unless there is an error.
  */
-export async function listFileProblems(file: string): Promise<readonly string[]> {
+export async function loadSavedFile(file: string): Promise<{ settings?: Settings; problems: readonly string[] }> {
   try {
-    const { warnings } = await loadSettings({ env: {}, flags: { envFile: file } });
-    return warnings;
+    const settings = await loadSettings({ env: {}, flags: { envFile: file } });
+    return { settings, problems: settings.warnings };
   } catch (thrown) {
     if (!(thrown instanceof ConfigErrors)) throw thrown;
-    return [`Correct ${file}, or the server won't start. ${thrown.message}`];
+    return { problems: [`Correct ${file}, or the server won't start. ${thrown.message}`] };
   }
 }

@@ -6,8 +6,9 @@ import { dirname, join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { startBackupServer } from 'fake-proxmox/pbs/start-backup-server.ts';
 import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
-import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { liftTimeLimits } from '../../../test/support/lift-time-limits.ts';
+import { hasLoopbackRange, startReachableNodes } from '../../../test/support/reachable-nodes.ts';
 import { BACKUP_SERVER } from '../../config/products.ts';
 import { ownLaunch } from '../installation.ts';
 import { Cancelled } from './dialog.ts';
@@ -354,8 +355,22 @@ test.each([
   expect(printed).toMatch(new RegExp(`replaces .*${page}`));
 });
 
-test('with one address for several nodes, it advises running setup again', async () => {
-  expect((await visit(cluster())).shown).toMatch(/only one address for 3 nodes.* setup/);
+test('if no other node can be reached, adding one is left to do', async () => {
+  expect((await visit(cluster())).steps).toContainEqual(expect.stringContaining('"Change the URL"'));
+});
+
+test.runIf(hasLoopbackRange)('a new setup adds the other nodes on Enter, and a saved one only on a yes', async () => {
+  const { nodes, url, fingerprint, close, ...company } = await startReachableNodes();
+  onTestFinished(close);
+  const { secret } = company.token('auditor');
+  const allUrls = `PROXMOX_URL=${nodes.map((node) => node.url).join()}\n`;
+  const first = await visit('', { ...NEW_CLUSTER, 'Where is the cluster': url, "The token's secret": secret });
+  expect(first.settings).toContain(allUrls);
+  expect(first.blocks.at(-1).join(' ')).toMatch(/tank.*degraded/);
+
+  const saved = cluster({ url, secret, pin: fingerprint });
+  expect((await visit(saved)).settings).toBe(saved);
+  expect((await visit(saved, { 'Add them?': true })).settings).toContain(allUrls);
 });
 
 test('what is left to do comes last, after the entry for the scheduler', async () => {
@@ -417,5 +432,5 @@ test.each([
 
 test('the command for a report names a settings file that is not the usual one', async () => {
   const { blocks } = await visit('', { ...NEW_CLUSTER, 'Where should the settings': '~/other.env' });
-  expect(blocks.at(-2)).toEqual([expect.stringMatching(/ report .* --settings \S*other\.env/)]);
+  expect(blocks).toContainEqual([expect.stringMatching(/ report .* --settings \S*other\.env/)]);
 });

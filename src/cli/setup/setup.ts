@@ -9,8 +9,9 @@ import { offerMessages, wantsDailyReport } from './offer-messages.ts';
 import { findOtherEntries, type OtherEntry } from './other-entries.ts';
 import { type ConfiguredClient, renewClients } from './renew-clients.ts';
 import { formatTestCommand, type Machine, reportJob, scheduleSteps, thisMachine } from './schedule.ts';
-import { listFileProblems, type SavedSetup, setUpConnections } from './set-up-connections.ts';
+import { loadSavedFile, type SavedSetup, setUpConnections } from './set-up-connections.ts';
 import { CLUSTER } from './setup-targets.ts';
+import { showWorstFinding } from './show-worst-finding.ts';
 
 /**
  * `mcp-proxmox setup`: an interactive wizard that takes the user from a URL to a configured client. It shows every change and asks
@@ -47,7 +48,8 @@ export async function runWizard(ui: Dialog, suggestedFile: string): Promise<Exit
   const otherEntries = await findOtherEntries(file);
   for (const { description } of otherEntries.filter(({ isBroken }) => !isBroken)) ui.info(description);
   showAdvice(ui, setup);
-  const steps = [...listRemainingSteps(setup, clients, otherEntries, newClientSteps), ...(await listFileProblems(file))];
+  const { settings, problems } = await loadSavedFile(file);
+  const steps = [...listRemainingSteps(setup, clients, otherEntries, newClientSteps), ...problems];
   const machine = thisMachine(resolvePath(file, process.cwd()));
   if (machine === undefined)
     ui.info('The image has no scheduler. For a daily report, schedule it on the host: see docs/report.md.');
@@ -56,6 +58,7 @@ export async function runWizard(ui: Dialog, suggestedFile: string): Promise<Exit
     ui.show('For a report now, run this and open report.html:', [commandFor('report --out report.html', file)]);
   }
   if (steps.length > 0) ui.show('Left to do:', steps);
+  if (settings !== undefined && target === CLUSTER && !setup.needsTest) await showWorstFinding(ui, settings);
   ui.outro(`Then ask your assistant: ${target === CLUSTER ? 'how is my cluster doing?' : 'how are my backups doing?'}`);
   return EXIT.ok;
 }

@@ -1,0 +1,102 @@
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { liftTimeLimits } from '../../../test/support/lift-time-limits.ts';
+import { hasLoopbackRange, startReachableNodes } from '../../../test/support/reachable-nodes.ts';
+import { offerOtherNodes } from './offer-other-nodes.ts';
+import { CLUSTER } from './setup-targets.ts';
+
+liftTimeLimits();
+
+const OTHER_PIN = Array(32).fill('AA').join(':');
+
+describe.runIf(hasLoopbackRange)('given one node', () => {
+  let demo: Awaited<ReturnType<typeof startReachableNodes>>;
+  beforeEach(async () => {
+    demo = await startReachableNodes();
+  });
+  afterEach(() => demo.close());
+
+  async function offer({ agrees = true, options = {}, ...more } = {}) {
+    const { id, secret } = demo.token('auditor');
+    const before = {
+      PROXMOX_URL: demo.url,
+      PROXMOX_TOKEN_ID: id,
+      PROXMOX_TOKEN_SECRET: secret,
+      PROXMOX_TLS_FINGERPRINT: demo.fingerprint,
+      ...more,
+    };
+    const ui = { info: vi.fn(), warn: vi.fn(), show: vi.fn(), confirm: vi.fn(async () => agrees) };
+    const connected = { target: CLUSTER, variables: before, checked: { exit: 0, reasons: [], nodes: demo.nodes } };
+    const { variables, stepsLeft = [] } = await offerOtherNodes(ui, connected, undefined, options);
+    const list = (name) => variables[name]?.split(',');
+    return { urls: list('PROXMOX_URL'), pins: list('PROXMOX_TLS_FINGERPRINT'), stepsLeft, questions: ui.confirm.mock.calls };
+  }
+  const savedWith = (...indexes) => ({
+    urls: indexes.map((index) => demo.nodes[index].url),
+    pins: indexes.map((index) => demo.nodes[index].fingerprint),
+  });
+  function caFile() {
+    const file = join(mkdtempSync(join(tmpdir(), 'ca-')), 'ca.pem');
+    writeFileSync(file, demo.ca);
+    return file;
+  }
+
+  test.each([
+    [true, [0, 1, 2]],
+    [false, [0]],
+  ])('it adds and pins the others if the owner agrees (%s), and sends them no request', async (agrees, kept) => {
+    expect(await offer({ agrees })).toMatchObject({ ...savedWith(...kept), stepsLeft: [] });
+    expect(new Set(demo.requests.map(({ node }) => node))).toEqual(new Set(['pve1']));
+  });
+
+  test.each([true, false])('Enter means %s if that is preselected', async (isPreselected) => {
+    expect((await offer({ options: { isPreselected } })).questions).toEqual([[expect.any(String), isPreselected]]);
+  });
+
+  test('it leaves out a node that presents another certificate than the cluster lists', async () => {
+    demo.nodes[1].listed.fingerprint = OTHER_PIN;
+    expect(await offer()).toMatchObject(savedWith(0, 2));
+  });
+
+  test("it leaves out an address that leads to another node, although that one's certificate is pinned", async () => {
+    demo.world.nodes[1].ip = '127.0.0.1';
+    demo.nodes[1].listed.subject = '/CN=127.0.0.1';
+    expect(await offer()).toMatchObject(savedWith(0, 2));
+  });
+
+  test('it leaves out a node that is unreachable', async () => {
+    demo.faults.add('node-refuses');
+    expect(await offer()).toMatchObject(savedWith(0, 2));
+  });
+
+  test("it tries the name in a node's certificate if its address fails", async () => {
+    demo.world.nodes[1].ip = '127.0.0.9';
+    expect(await offer()).toMatchObject(savedWith(0, 1, 2));
+  });
+
+  test('it offers nothing behind a proxy, and leaves a step', async () => {
+    demo.nodes[0].listed.fingerprint = OTHER_PIN;
+    expect(await offer()).toMatchObject({ ...savedWith(0), questions: [], stepsLeft: [expect.any(String)] });
+  });
+
+  test('with a CA, it adds no pin, and only nodes that the CA vouches for', async () => {
+    const withCa = { PROXMOX_TLS_FINGERPRINT: undefined, PROXMOX_CA_FILE: caFile() };
+    // The simulated certificates are valid for `localhost`, but not for the other nodes' addresses.
+    expect(await offer(withCa)).toMatchObject({ urls: [demo.url], pins: undefined, questions: [] });
+    const withName = { ...withCa, PROXMOX_TLS_SERVERNAME: 'localhost' };
+    expect(await offer(withName)).toMatchObject({ urls: savedWith(0, 1, 2).urls, pins: undefined });
+  });
+
+  test('it offers nothing if certificates are not verified', async () => {
+    const unverified = { PROXMOX_TLS_FINGERPRINT: undefined, PROXMOX_VERIFY_TLS: 'false' };
+    expect(await offer(unverified)).toMatchObject({ urls: [demo.url], questions: [] });
+  });
+
+  test('it asks nothing if there are two addresses already', async () => {
+    const { urls } = savedWith(0, 1);
+    expect(await offer({ PROXMOX_URL: urls.join() })).toMatchObject({ urls, questions: [], stepsLeft: [] });
+    expect(demo.requests).toEqual([]);
+  });
+});
