@@ -31,7 +31,13 @@ describe.runIf(hasLoopbackRange)('given one node', () => {
     const connected = { target: CLUSTER, variables: before, checked: { exit: 0, reasons: [], nodes: demo.nodes } };
     const { variables, stepsLeft = [] } = await offerOtherNodes(ui, connected, undefined, options);
     const list = (name) => variables[name]?.split(',');
-    return { urls: list('PROXMOX_URL'), pins: list('PROXMOX_TLS_FINGERPRINT'), stepsLeft, questions: ui.confirm.mock.calls };
+    return {
+      urls: list('PROXMOX_URL'),
+      pins: list('PROXMOX_TLS_FINGERPRINT'),
+      stepsLeft,
+      questions: ui.confirm.mock.calls,
+      warnings: ui.warn.mock.calls.flat(),
+    };
   }
   const savedWith = (...indexes) => ({
     urls: indexes.map((index) => demo.nodes[index].url),
@@ -68,7 +74,24 @@ describe.runIf(hasLoopbackRange)('given one node', () => {
 
   test('it leaves out a node that is unreachable', async () => {
     demo.faults.add('node-refuses');
+    expect(await offer()).toMatchObject({ ...savedWith(0, 2), warnings: [expect.stringContaining('pve2')] });
+  });
+
+  test("the name in a certificate that the nodes share doesn't pass the known node off as another", async () => {
+    demo.world.nodes[1].ip = '127.0.0.9';
+    Object.assign(demo.nodes[1].listed, { fingerprint: demo.fingerprint, subject: '/CN=localhost' });
     expect(await offer()).toMatchObject(savedWith(0, 2));
+  });
+
+  test("it goes by a node's custom certificate, if it has one", async () => {
+    const { certificates } = demo.world.areas.maintenance.node('pve2');
+    certificates.push({ ...demo.nodes[1].listed, filename: 'pveproxy-ssl.pem', fingerprint: demo.nodes[1].fingerprint });
+    demo.nodes[1].listed.fingerprint = OTHER_PIN;
+    expect(await offer()).toMatchObject(savedWith(0, 1, 2));
+  });
+
+  test("it offers nothing if a proxy's headers would go to the nodes", async () => {
+    expect(await offer({ PROXMOX_HEADERS: 'X-Gate: open' })).toMatchObject({ ...savedWith(0), questions: [] });
   });
 
   test("it tries the name in a node's certificate if its address fails", async () => {

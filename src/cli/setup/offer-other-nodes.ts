@@ -5,6 +5,7 @@
  */
 
 import { isIPv6 } from 'node:net';
+import { inSentence } from '../../answer/units.ts';
 import { attempt } from '../../api/attempt.ts';
 import { parseBaseUrl } from '../../config/base-urls.ts';
 import type { ConnectionSettings, TlsSettings } from '../../config/settings.ts';
@@ -24,10 +25,17 @@ import { isWorking, onlyConnection } from './verify.ts';
 /** More addresses would hardly help: with so many nodes off, most clusters have no quorum. */
 const MAX_OTHER_NODES = 4;
 
+const BEHIND_PROXY = "This address seems to be a proxy's, so no node is offered.";
+
 interface OtherNode {
   readonly node: string;
   readonly url: string;
   readonly fingerprint: string;
+}
+
+interface Search {
+  readonly others?: readonly OtherNode[];
+  readonly whyNotAll?: string;
 }
 
 /** Returns the connection, with the other nodes if the user wants them. */
@@ -45,9 +53,9 @@ export async function offerOtherNodes(
   if (url === undefined || secondUrl !== undefined) return connected;
 
   ui.info(`${describeOneAddress(nodeCount)} Looking for the other nodes.`);
-  const others = await findOtherNodes(connection, url);
+  const { others = [], whyNotAll } = await findOtherNodes(connection, url);
+  if (whyNotAll !== undefined) ui.warn(whyNotAll);
   if (others.length === 0) {
-    ui.warn('Found no other node that this machine can reach and verify.');
     const step = 'Unless the address is a load balancer\'s, add one or two nodes: run setup again, and choose "Change the URL".';
     return { ...connected, stepsLeft: [...stepsLeft, step] };
   }
@@ -68,34 +76,49 @@ function withPins(tls: TlsSettings, nodes: readonly Pick<OtherNode, 'fingerprint
   return { ...tls, fingerprints: [...new Set([...tls.fingerprints, ...nodes.map(({ fingerprint }) => fingerprint)])] };
 }
 
-function findOtherNodes(connection: ConnectionSettings, knownUrl: string): Promise<readonly OtherNode[]> {
+async function findOtherNodes(connection: ConnectionSettings, knownUrl: string): Promise<Search> {
+  const { tls, headers, timeoutMs } = connection;
+  const { port, pathname } = new URL(knownUrl);
+  // The owner of a proxy doesn't want it bypassed, nor its credentials sent to nodes.
+  if (headers !== undefined || tls.clientCertificate !== undefined || pathname !== '/') return { whyNotAll: BEHIND_PROXY };
   return withSession(pve, connection, async (session) => {
-    const call = createCall(session, { budgetMs: connection.timeoutMs });
+    const call = createCall(session, { budgetMs: timeoutMs });
     const { data: status } = await attempt({}, () => readClusterStatus(call));
-    const online = status?.members.filter((member) => member.online) ?? [];
-    const local = online.find((member) => member.local);
-    if (local === undefined || !(await isReachedDirectly(call, local, knownUrl, connection.tls))) return [];
-    const candidates = online.filter((member) => member !== local).slice(0, MAX_OTHER_NODES);
-    const port = new URL(knownUrl).port || '443';
-    return (await Promise.all(candidates.map((member) => reachNode(call, member, port, connection.tls)))).flat();
-  });
-}
+    const members = status?.members ?? [];
+    const local = members.find((member) => member.local);
+    const [certificate, { leaf }] = await Promise.all([local && readWebCertificate(call, local.node), inspectTls(knownUrl, tls)]);
+    if (certificate === undefined || leaf === undefined) return { whyNotAll: "Couldn't read the nodes and their certificates." };
+    if (leaf.fingerprint !== certificate.fingerprint) return { whyNotAll: BEHIND_PROXY };
 
-/** Whether the address is the node's own. The owner of a proxy doesn't want it bypassed, nor its credentials sent to nodes. */
-async function isReachedDirectly(call: Call, { node }: Member, url: string, tls: TlsSettings): Promise<boolean> {
-  const [certificate, { leaf }] = await Promise.all([readWebCertificate(call, node), inspectTls(url, tls)]);
-  return leaf !== undefined && leaf.fingerprint === certificate?.fingerprint;
+    const onlineFirst = members.filter((member) => member !== local).sort((a, b) => Number(b.online) - Number(a.online));
+    const candidates = onlineFirst.slice(0, MAX_OTHER_NODES);
+    const known = { port: port || '443', fingerprint: leaf.fingerprint };
+    const reached = await Promise.all(candidates.map((member) => (member.online ? reachNode(call, member, known, tls) : [])));
+    const others = reached.flat().filter(({ url }, index, all) => all.findIndex((other) => other.url === url) === index);
+    const leftOut = candidates.map(({ node }) => node).filter((node) => !others.some((other) => other.node === node));
+    const whyNotAll = `This machine can't reach and verify ${inSentence(leftOut, 'or')}.`;
+    return { others, ...(leftOut.length > 0 && { whyNotAll }) };
+  });
 }
 
 /**
  * Tries the node's IP address, and the name in its certificate, which a public authority's certificate needs. Returns the
  * first at which the node presents its own certificate, if the settings would trust that.
+ *
+ * @param known of the node that is connected already
  */
-async function reachNode(call: Call, { node, ip }: Member, port: string, tls: TlsSettings): Promise<OtherNode[]> {
+async function reachNode(
+  call: Call,
+  { node, ip }: Member,
+  known: { readonly port: string; readonly fingerprint: string },
+  tls: TlsSettings,
+): Promise<OtherNode[]> {
   const { fingerprint, subject } = (await readWebCertificate(call, node)) ?? {};
   if (fingerprint === undefined) return [];
-  const hosts = [ip !== undefined && isIPv6(ip) ? `[${ip}]` : ip, subject].filter((host) => host !== undefined);
-  for (const url of hosts.flatMap((host) => parseBaseUrl(`https://${host}:${port}`).value ?? [])) {
+  // The name in a certificate that several nodes share is another node's, or a wildcard.
+  const name = fingerprint === known.fingerprint || subject?.includes('*') ? undefined : subject;
+  const hosts = [ip !== undefined && isIPv6(ip) ? `[${ip}]` : ip, name].filter((host) => host !== undefined);
+  for (const url of hosts.flatMap((host) => parseBaseUrl(`https://${host}:${known.port}`).value ?? [])) {
     const { state, leaf } = await inspectTls(url, withPins(tls, [{ fingerprint }]));
     const isTrusted = state === 'pinned' || state === 'verified';
     if (isTrusted && leaf?.fingerprint === fingerprint) return [{ node, url, fingerprint }];

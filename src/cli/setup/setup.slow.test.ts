@@ -380,6 +380,10 @@ test('what is left to do comes last, after the entry for the scheduler', async (
   expect(blocks.at(-1)).toBe(steps);
 });
 
+test("a connection that wasn't seen to work gets no first look", async () => {
+  expect((await visit(UNTESTED)).shown).not.toContain('first look');
+});
+
 test('it ends with the command for a report today, even without a daily one', async () => {
   const { blocks } = await visit(UNTESTED);
   expect(blocks.at(-2)).toEqual(['mcp-proxmox report --out report.html']);

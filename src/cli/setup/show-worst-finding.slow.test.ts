@@ -21,7 +21,7 @@ async function look(fault) {
 
 test('names the worst finding, and wakes no disk', async () => {
   const { demo, server, ui } = await look();
-  expect(ui.show.mock.calls[0][1].join(' ')).toMatch(/tank.*degraded/);
+  expect(ui.show.mock.calls[0][1].join(' ')).toMatch(/tank.*degraded.*leaves out the disks' health and the backups/);
   const wakesDisks = ({ path, query }) =>
     /\/(?:content|smart|prunebackups)$/.test(path) || (path.endsWith('/disks/list') && query.skipsmart !== '1');
   expect(demo.requests.filter(wakesDisks)).toEqual([]);

@@ -5,6 +5,8 @@ import { getClusterOverview } from '../../tools/health/get-cluster-overview.ts';
 import { widthOf, wrapWords } from '../terminal.ts';
 import type { Dialog } from './dialog.ts';
 
+const LEFT_OUT = "This first look leaves out the disks' health and the backups, which your assistant can check.";
+
 /**
  * Shows the first line of the overview, which names the cluster's worst finding or says that there is none. It wakes no disk:
  * it reads neither SMART values nor a storage's content, and asks no backup server.
@@ -18,7 +20,7 @@ export async function showWorstFinding(ui: Dialog, settings: Settings): Promise<
     const { text, isError } = await runTool(getClusterOverview, {}, [runtime.session()], options);
     const [firstLine = ''] = text.split('\n');
     if (isError) ui.warn(firstLine);
-    else ui.show('How the cluster is doing:', wrapWords(firstLine, widthOf(process.stdout) - 2));
+    else ui.show('How the cluster is doing:', wrapWords(`${firstLine} ${LEFT_OUT}`, widthOf(process.stdout) - 2));
   } finally {
     await runtime.close();
   }
