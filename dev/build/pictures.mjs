@@ -7,16 +7,16 @@ import { chromium } from 'playwright-core';
 
 const root = new URL('../..', import.meta.url);
 const PICTURES = [
-  { name: 'overview', route: '', colorScheme: 'light', height: 618 },
+  { name: 'overview', route: '', colorScheme: 'light', height: 730 },
   { name: 'what-happened', route: 'incidents', colorScheme: 'light', height: 793, click: '.reboot summary' },
-  { name: 'backups', route: 'backups', colorScheme: 'dark', height: 676 },
+  { name: 'backups', route: 'backups', colorScheme: 'dark', height: 674 },
 ];
 
 const paths = ['chromium-headless-shell', 'chromium', 'google-chrome'].map((name) => `/usr/bin/${name}`);
 const executablePath = process.env.CHROMIUM ?? paths.find(existsSync);
 const program = fileURLToPath(new URL('dist/mcp-proxmox.mjs', root));
-const view = spawn(process.execPath, [program, 'view', '--demo', '--no-open'], { stdio: ['ignore', 'pipe', 'inherit'] });
 const browser = await chromium.launch({ executablePath, args: process.getuid?.() === 0 ? ['--no-sandbox'] : [] });
+const view = spawn(process.execPath, [program, 'view', '--demo', '--no-open'], { stdio: ['ignore', 'pipe', 'inherit'] });
 try {
   const [address] = await once(view.stdout, 'data');
   mkdirSync(new URL('docs/images', root), { recursive: true });

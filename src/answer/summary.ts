@@ -10,7 +10,10 @@ export function sentences(parts: readonly (string | false | undefined)[]): strin
   return parts.flatMap((part) => (part ? part.replace(/(?<![.?!…])$/, '.') : [])).join(' ');
 }
 
-/** Adds how many rows are shown, as a sentence of its own. */
-export function withProgress(line: string, progress: string | undefined): string {
-  return progress === undefined ? line : sentences([line, progress]);
+/**
+ * Words a statement and its reason as one sentence, so that nothing can come between them. A sentence gets one colon, so a
+ * reason that has its own goes into brackets: `its backup failed (zstd: write error)`.
+ */
+export function withReason(statement: string, reason: string): string {
+  return `${statement} ${reason}`.includes(': ') ? `${statement} (${reason.replace(/\.$/, '')})` : `${statement}: ${reason}`;
 }

@@ -3,31 +3,41 @@
 import type { Product } from '../api/product.ts';
 import { type Hidden, type ReadProblem, USAGE_HISTORY, type Where } from '../api/reading.ts';
 import { unique } from '../util/collections/unique.ts';
+import { capitalise } from '../util/words/capitalise.ts';
 import { counted, inSentence } from './units.ts';
 
 const MAX_NAMED_PLACES = 2;
 const MAX_DATA_NAMES = 4;
 
-export const OUT_OF_TIME = 'Time ran out before everything was read';
+export const OUT_OF_TIME = 'time ran out before everything was read';
 
 /** The reason in the gaps of a health check that has spared a large cluster. */
 export const ONLY_SOME_GUESTS = 'only some guests were checked in detail';
 
-const SENTENCES = {
-  failed: (what: string) => `Couldn't read ${what}`,
-  skipped: (what: string) => `Couldn't check ${what}`,
-  'timed out': (what: string) => `Couldn't read ${what} in time`,
-  late: (what: string) => `Time ran out while reading ${what}`,
-  'failed and late': (what: string) => `Time ran out, and ${what} couldn't be read`,
-  lost: (what: string) => `Can no longer read ${what}`,
-  lasting: (what: string) => `Still can't read ${what}`,
+const CLAUSES = {
+  failed: (what: string) => `couldn't read ${what}`,
+  skipped: (what: string) => `couldn't check ${what}`,
+  'timed out': (what: string) => `couldn't read ${what} in time`,
+  late: (what: string) => `time ran out while reading ${what}`,
+  'failed and late': (what: string) => `time ran out, and ${what} couldn't be read`,
+  lost: (what: string) => `can no longer read ${what}`,
+  lasting: (what: string) => `still can't read ${what}`,
 };
 
-export function unreadSentence(what: string, how: keyof typeof SENTENCES): string {
-  return SENTENCES[how](what);
+export function unreadClause(what: string, how: keyof typeof CLAUSES): string {
+  return CLAUSES[how](what);
 }
 
-/** Not in `SENTENCES`, because the script of the web page needs only this sentence. */
+export function unreadSentence(what: string, how: keyof typeof CLAUSES): string {
+  return capitalise(unreadClause(what, how));
+}
+
+/** Joins all that limits an answer in one sentence, so that no limit reads as a further fault. Undefined if nothing does. */
+export function limitsSentence(clauses: readonly (string | false | undefined)[]): string | undefined {
+  return capitalise(clauses.filter(Boolean).join(', and ')) || undefined;
+}
+
+/** Not in `CLAUSES`, because the script of the web page needs only this sentence. */
 export function partlyUnread(subjects: readonly string[]): string {
   return `Couldn't read all data about ${inSentence(subjects)}`;
 }
@@ -51,7 +61,7 @@ export function placeName(where: Where): string | undefined {
 const NOUNS = { vmid: 'guest', storage: 'storage', datastore: 'datastore', server: 'backup server', node: 'node' } as const;
 const NARROWEST_FIRST = ['vmid', 'storage', 'datastore', 'server', 'node'] as const;
 
-/** Names what couldn't be read, e.g. `storage nas, or the usage history on pve1`. */
+/** Names what couldn't be read, e.g. `storage nas, or the graphs on pve1`. */
 export function unreadText(problems: readonly ReadProblem[]): string {
   const unreadPlaces = problems.filter(affectsWholePlace);
   const unreadData = problems.filter((problem) => !affectsWholePlace(problem));
@@ -71,7 +81,7 @@ export function affectsWholePlace({ where, kind, about }: ReadProblem): boolean 
 /** Names the kinds of data, and their places if these are all of one type: `disks and services on pve1`. */
 function describeUnreadData(problems: readonly ReadProblem[]): string {
   if (problems.length === 0) return '';
-  const data = inSentence(unique(problems.flatMap(({ about = ['some data'] }) => about)), 'and', MAX_DATA_NAMES);
+  const data = inSentence(unique(problems.flatMap(({ about = ['some data'] }) => about.map(clearerName))), 'and', MAX_DATA_NAMES);
   const [field, ...others] = unique(problems.map(({ where }) => narrowestField(where)));
   if (field === undefined || others.length > 0) return data;
   const places = inSentence(describePlaces(problems));
@@ -104,7 +114,7 @@ export function namesOrCount(names: readonly string[], noun: string): string {
  * @param product.filtersBy the privileges by which the API filters lists. A token that lacks one may still see part of a
  * list.
  */
-export function hiddenSentences(hidden: readonly Hidden[], { filtersBy = [] }: Pick<Product, 'filtersBy'>): readonly string[] {
+export function hiddenClauses(hidden: readonly Hidden[], { filtersBy = [] }: Pick<Product, 'filtersBy'>): readonly string[] {
   const isFiltered = ({ privilege }: Hidden): boolean => filtersBy.includes(privilege);
   const [partlyHidden, whollyHidden] = [hidden.filter(isFiltered), hidden.filter((needs) => !isFiltered(needs))];
   const all = unique([...partlyHidden, ...whollyHidden].map(({ what }) => what));
@@ -112,16 +122,17 @@ export function hiddenSentences(hidden: readonly Hidden[], { filtersBy = [] }: P
   const names = all.filter((name) => !all.some((other) => other.startsWith(`${name} on `)));
   if (names.length === 0) return [];
   if (hidden.some(({ isTotal: hasNoPermissions }) => hasNoPermissions))
-    return [`This token has no permissions, so it can't see ${inSentence(names, 'or', MAX_DATA_NAMES)}`];
-  if (partlyHidden.length === 0) return [`This token can't see ${inSentence(names, 'or', MAX_DATA_NAMES)}`];
-  return [`This token has a limited view of ${inSentence(names, 'and', MAX_DATA_NAMES)}`];
+    return [`this token has no permissions, so it can't see ${inSentence(names, 'or', MAX_DATA_NAMES)}`];
+  return [`this token can't see ${partlyHidden.length === 0 ? '' : 'all '}${inSentence(names, 'or', MAX_DATA_NAMES)}`];
 }
 
-/** Better names for the `Not checked:` line. The original names must stay, because saved reports and programs rely on them. */
+/** Better names for the text. The original names must stay, because saved reports and programs rely on them. */
 const CLEARER_NAMES: ReadonlyMap<string, string> = new Map([
   ['available updates', 'the full list of updates'],
   ['configurations of containers with environment variables (a Proxmox VE bug hides them)', 'container settings'],
   ['backups of deleted guests', 'backups of removed guests'],
+  [USAGE_HISTORY, 'the graphs'],
+  ['the status', 'the live status'],
   ['disks on storages', 'disk images'],
   ['whether logged backups still exist', 'whether logged backups still exist or verify'],
 ]);

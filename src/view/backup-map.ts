@@ -49,13 +49,13 @@ const DOUBTS: Readonly<Record<string, string>> = { no: ', not verified', doubtfu
 export const RESTORE_FIELDS = ['last_backup', 'best_copy', 'best_copy_on', 'best_copy_verified'];
 
 /**
- * Names the backup to restore if it isn't the guest's last one: `best to restore: 8 h old, in second/prod on pbs`. That is so
+ * Names the best copy if it isn't the guest's last one: `best copy: 8 h old, in second/prod on pbs`. That is so
  * if the last one is in doubt, or if a newer one survives only as a synced copy.
  */
 export function otherBestCopy(row: Row, now: number): string | undefined {
   const best = time(row, 'best_copy');
   if (best === undefined || best === time(row, 'last_backup')) return undefined;
-  return `best to restore: ${age(now - best)} old, in ${text(row, 'best_copy_on')}${DOUBTS[text(row, 'best_copy_verified') ?? ''] ?? ''}`;
+  return `best copy: ${age(now - best)} old, in ${text(row, 'best_copy_on')}${DOUBTS[text(row, 'best_copy_verified') ?? ''] ?? ''}`;
 }
 
 /** The overview and the list of guests share this question, so that one answer serves both. */

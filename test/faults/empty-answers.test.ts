@@ -1,7 +1,6 @@
 /** An empty or reassuring answer mustn't deny what the call has read, or has failed to read. */
 
 import { afterAll, afterEach, expect, onTestFinished, test } from 'vitest';
-import { NO_GAPS } from '../../src/api/reading.ts';
 import { taskHeadline } from '../../src/tools/tasks/task-headline.ts';
 import { openHarness } from '../support/harness.ts';
 import { linesOf, tableOf } from '../support/read-answer.ts';
@@ -38,7 +37,7 @@ test.each([
 
 test("a bulk action that ignores its guests' results hasn't succeeded", () => {
   const task = { id: '', node: 'n1', state: 'ok', status: 'OK', errors: [], guests: [] };
-  const succeeded = (type: string) => taskHeadline({ ...task, type }, NO_GAPS).headline.includes('succeeded');
+  const succeeded = (type: string) => taskHeadline({ ...task, type }).includes('succeeded');
   expect(['startall', 'migrateall'].map(succeeded)).toEqual([true, false]);
 });
 
@@ -70,7 +69,10 @@ test.each([
   h.session.clearCache();
   h.demo.faults.add({ kind: 'html', match });
   const partial = await headline(tool, args);
-  expect([whole, partial].map((line) => /couldn't (?:be|read)/i.test(line ?? ''))).toEqual([false, true]);
+  expect([whole, partial].map((line) => /couldn't (?:be|read|check \S+ \(offline\) or)/i.test(line ?? ''))).toEqual([
+    false,
+    true,
+  ]);
 });
 
 test.each([

@@ -76,7 +76,7 @@ export const TABLE: readonly Row[] = [
       [...HEALTH, /pve2 is not responding, so its 7 guests can't be checked\./],
       [...STATUS, /^pve2 is not responding\. ci-node/, /pve1/],
       // Any node has the history, but only pve2 has the tasks that could explain it.
-      [...HISTORY, /^pve2 is not responding\. .*\n.*Metrics for guest 124 \(ci-node\) on pve2/],
+      [...HISTORY, /^pve2 is not responding\. .* for guest 124 \(ci-node\) on pve2/],
       [...GUESTS, ALL_GUESTS],
       // Its guests may use the storage's ISO image.
       [...SHARED, /^pve2 is not responding\. Found \d+ backups/],
@@ -89,7 +89,7 @@ export const TABLE: readonly Row[] = [
     lines: [
       [...GUESTS, ALL_GUESTS],
       [...STATUS_1, /^web-01 \(VM 100\) on pve1 is running/],
-      [...HISTORY, /^pve2 is not responding\. .*\n.*Metrics for guest 124/],
+      [...HISTORY, /^pve2 is not responding\. .* for guest 124/],
     ],
   },
   {
@@ -137,8 +137,8 @@ export const TABLE: readonly Row[] = [
     entries: ['pve1', 'pve2'],
     culprit: /pvedaemon on pve1 is not responding/,
     lines: [
-      [...OVERVIEW, /: quorate, 2 of 3 nodes online/],
-      [...HISTORY, /^(?!pve).*\n.*Metrics for guest 124/],
+      [...OVERVIEW, /is quorate, with 2 of 3 nodes online/],
+      [...HISTORY, /^(?!pve).* for guest 124/],
     ],
   },
   {
@@ -188,7 +188,7 @@ export const TABLE: readonly Row[] = [
       [...NODES, TWO_ONLINE],
       [...GUESTS, /35 guests: state unknown/],
       [...OVERVIEW, /32 guests \(17 running\) and 3 templates/, /\b0 running/],
-      ['get_ha_status', {}, /\d managed resources/, /guest is unknown/],
+      ['get_ha_status', {}, /^## resources \(\d/m, /guest is unknown/],
     ],
   },
   {
@@ -200,7 +200,7 @@ export const TABLE: readonly Row[] = [
       [...OVERVIEW, OFFLINE],
       [...HEALTH, NO_QUORUM],
       [...REPLICATION, /^No quorum/, /pve1 did not respond/],
-      ['list_recent_tasks', {}, /^Found \d+ tasks from the last \S+ d on the nodes that responded/],
+      ['list_recent_tasks', {}, /^Found \d+ tasks from the last \S+ d: .*Couldn't check pve2 and pve3 \(offline\)/],
     ],
   },
   {

@@ -152,7 +152,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   });
 
   it('every answer reports the same number of failures', () => {
-    expect(answer(role, 'get_cluster_overview')).toContain('33 failed tasks');
+    expect(answer(role, 'get_cluster_overview')).toContain('33 tasks failed');
     expect(answer(role, 'list_recent_tasks', { state: 'failed', since: '24h' })).toMatch(/33 failed|^33 tasks/);
   });
 
@@ -160,7 +160,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
     expect(answer(role, 'get_cluster_overview')).toContain('16 guests (8 running) and 2 templates');
     expect(answer(role, 'list_guests')).toMatch(/^Found 18 guests: 8 running/);
     expect(answer(role, 'list_storage')).toMatch(
-      /^Storage .* is inactive\..*\n.* are in an unknown state\. Storage .* is disabled/,
+      /^Storage .* is inactive\..*\n.* are in an unknown state\.\n[\s\S]*\tdisabled\t/,
     );
     expect(answer(role, 'list_storage', { node: 'pve1' })).toMatch(/^Storage .* is inactive\./);
   });
@@ -249,7 +249,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   it('no answer claims that the cluster can lose a node', () => {
     for (const args of BASEMENT_QUESTIONS['check_capacity'] ?? [])
       expect(answer(role, 'check_capacity', args).split('\n')[0]).toContain(
-        args['node'] === 'pve3' ? 'pve3 is offline' : 'quorum is lost and no guest can start',
+        args['node'] === 'pve3' ? 'pve3 (offline)' : 'quorum is lost and no guest can start',
       );
   });
 
@@ -293,7 +293,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   });
 
   it('a paused guest that HA ignores is neither managed nor running', () => {
-    expect(answer(role, 'get_ha_status')).toContain('2 managed resources and 1 ignored');
+    expect(answer(role, 'get_ha_status')).toContain('manages 2 guests (and ignores 1)');
     expect(answer(role, 'get_guest_status', { vmid: 340 })).toContain('ha: ignored');
     expect(answer(role, 'search_inventory', { depends_on: 'node:pve1' })).toContain('9 guests (4 running)');
   });
@@ -327,12 +327,12 @@ it("answers to a token that sees two guests don't claim to cover all guests", ()
   expect(answer('saver', 'list_guests')).toMatch(/^Found 2 visible guests/);
   expect([headlineOf(answer('saver', 'list_pools')), ...linesOf(answer('saver', 'list_pools'), 'Note')]).toMatchInlineSnapshot(`
     [
-      "Found 0 visible pools. 2 visible guests are not in any visible pool. This token has a limited view of pools and guests.",
+      "Found 0 visible pools. 2 visible guests are not in any visible pool. This token can't see all pools or guests.",
     ]
   `);
   expect(linesOf(answer('saver', 'check_backup_coverage'), 'Note')).toMatchInlineSnapshot(`
     [
-      "On shared storage, backups with no matching guest may belong to another cluster.",
+      "On shared storage, backups whose guest isn't here may belong to another cluster.",
     ]
   `);
 });
@@ -340,7 +340,7 @@ it("answers to a token that sees two guests don't claim to cover all guests", ()
 describe('as saver, who can see two guests and a storage', () => {
   it('checks that could not be run are not reported as passed', () => {
     expect(headlineOf(answer('saver', 'check_health', { area: ['backups'] }))).toBe(
-      "pve3 is offline, so it couldn't be checked, and this token's view is limited. Nothing could be checked. This token sees only guests 301, 401 and storage vault.",
+      "pve3 is offline, so it couldn't be checked, and this token can't see everything. Nothing could be checked. This token sees only guests 301, 401 and storage vault.",
     );
   });
 
@@ -376,7 +376,7 @@ describe('a token with privileges on individual guests', () => {
   });
 
   it('does not see backups of hidden guests as orphans', () => {
-    expect(answer('saver', 'check_backup_coverage')).toContain('backups of 2 VMIDs with no matching guest');
+    expect(answer('saver', 'check_backup_coverage')).toContain('backups of 2 deleted or foreign guests');
     expect(
       tableOf(answer('saver', 'check_backup_coverage'), 'orphans')
         .map((row) => row['vmid'])

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { historyOf } from '../../../test/support/histories.ts';
 import { gridOf } from '../../tools/metrics/metrics-digest.ts';
-import { resolutionText } from '../../tools/metrics/metrics-tables.ts';
+import { spanSection } from '../../tools/metrics/metrics-tables.ts';
 import { findMetricsHoles } from './gaps.ts';
 import { observationText } from './observation-text.ts';
 import { observe } from './observe.ts';
@@ -18,6 +18,6 @@ test("a point stands for the interval before its time, and a stopped guest's siz
 
 test('only what was measured counts as a sample, and the time before it has no length', () => {
   const points = historyOf('day', (ago) => (ago <= 0.5 ? { cpu: 0.1 } : undefined));
-  expect(resolutionText(gridOf(points))).toMatch(/^30 samples/);
+  expect(JSON.stringify(spanSection(points, gridOf(points), []))).toMatch(/"30 samples/);
   expect(observe(points, 'guest').map(observationText)).toEqual([expect.stringMatching(/before 2026-11-29T23:30Z$/)]);
 });

@@ -76,7 +76,7 @@ test.each<[string, Partial<StartFacts>, string | undefined]>([
   [
     'a file was missing at the last start, and nothing shows that it still is',
     { failure: { start: NOW - 7_200, why: 'Could not open: No such file' } },
-    'its last start failed 2 h ago: Could not open: No such file',
+    'its last start failed 2 h ago (Could not open: No such file)',
   ],
   [
     'the last start failed for a reason that may no longer apply',

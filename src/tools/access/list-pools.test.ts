@@ -101,7 +101,7 @@ test('guests in a hidden pool are not reported as having no pool', async () => {
   );
   const { headline } = await listPools.prepare({}).run(call, FIRST_PAGE);
   expect(headline).toMatchInlineSnapshot(
-    `"Found 0 visible pools. 1 visible guest is not in any visible pool. This token has a limited view of pools and guests."`,
+    `"Found 0 visible pools. 1 visible guest is not in any visible pool. This token can't see all pools or guests."`,
   );
 });
 

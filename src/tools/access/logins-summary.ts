@@ -2,14 +2,13 @@
 
 import { priorityOf } from '../../answer/priority.ts';
 import { compareNatural } from '../../answer/sort-key.ts';
-import { sentences } from '../../answer/summary.ts';
 import { counted, inSentence, isoTime, sum, thousands } from '../../answer/units.ts';
 import { type Logins, totalOf, WAY } from '../../logs/logins.ts';
 import type { NodeLogins } from '../../pve/logs/read-logins.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 import type { Period } from '../../util/time/period.ts';
-import type { Sentence } from '../common/first-lines.ts';
+import { opening, type Sentence } from '../common/first-lines.ts';
 
 const MAX_NAMED = 3;
 export const OWN_NODES = '(own nodes)';
@@ -57,21 +56,23 @@ export function summariseLogins(rows: readonly Row[], sources: readonly Source[]
   const origin = sources.length > 1 ? `${thousands(sources.length)} addresses` : busiest?.address;
   const span = `between ${isoTime(Math.min(...read.map(({ from }) => from)))} and ${isoTime(period.to)}`;
   return {
-    headline: sentences([
-      blind.length > 0 &&
-        `Can't see all logins and SSH attempts on ${nodesText(blind)}, where the journal has only warnings, or nothing, for hours`,
-      places.length > 0 &&
-        `Found ${counted(failed, 'failed login')}${origin ? ` from ${origin}` : ''} on ${nodesText(places)} ${span}`,
-      read.length < nodeCount && `Only ${read.length} of ${nodeCount} nodes could be read (${nodesText(read)})`,
-      describeLateStarts(search),
-      refused > 0 && `The API refused ${counted(refused, 'request')} with a bad token or account`,
-    ]),
-    subline: sentences([
-      ...describeSuspects(ofUsers, sources, blind.length > 0),
-      sources.length > 1 && `The busiest address is ${busiest?.address}, with ${counted(busiest?.failed ?? 0, 'failure')}`,
-      failedOfNodes > 0 && `${counted(failedOfNodes, 'SSH connection')} between the nodes ended without a login`,
-      ...describeSuccesses(ofUsers, blind.length > 0),
-    ]),
+    ...opening(
+      [
+        blind.length > 0 &&
+          `Can't see all logins and SSH attempts on ${nodesText(blind)}, where the journal has only warnings, or nothing, for hours`,
+        places.length > 0 &&
+          `Found ${counted(failed, 'failed login')}${origin ? ` from ${origin}` : ''} on ${nodesText(places)} ${span}`,
+        read.length < nodeCount && `Only ${read.length} of ${nodeCount} nodes could be read (${nodesText(read)})`,
+        describeLateStarts(search),
+        refused > 0 && `The API refused ${counted(refused, 'request')} with a bad token or account`,
+      ],
+      [
+        ...describeSuspects(ofUsers, sources, blind.length > 0),
+        sources.length > 1 && `The busiest address is ${busiest?.address}, with ${counted(busiest?.failed ?? 0, 'failure')}`,
+        failedOfNodes > 0 && `${counted(failedOfNodes, 'SSH connection')} between the nodes ended without a login`,
+        ...describeSuccesses(ofUsers, blind.length > 0),
+      ],
+    ),
     priority: priorityOf({ info: [failed, refused] }),
   };
 }

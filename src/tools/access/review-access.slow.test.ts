@@ -168,7 +168,7 @@ describe('review_access', () => {
   test('shows who is locked out by NoAccess', async () => {
     const { blindVmid } = worldOf(h.demo).areas.access.scenario;
     const { text } = await h.call('review_access', { on: String(blindVmid) });
-    expect(text.split('\n')[1]).toContain('locked out by NoAccess');
+    expect(text).toContain('locked out by NoAccess');
     expect(tableOf(text).find((r) => r['who'] === 'mcp@pve!blind-one')?.['level']).toBe('locked out');
   });
 

@@ -8,7 +8,7 @@ import { priorityOf } from '../../answer/priority.ts';
 import { formatTime, inSentence, shortList } from '../../answer/units.ts';
 import type { TokenAccess } from '../../models/access/token-access.ts';
 import type { AreaAccess, ReadAccess } from '../../models/access/token-areas.ts';
-import { firstLines } from '../common/first-lines.ts';
+import { opening } from '../common/first-lines.ts';
 
 /** Formats an expiry date as `never`, or as an absolute and a relative time; undefined if it isn't reported. */
 export function expiryText(expires: number | 'never' | undefined, nowMs: number): string | undefined {
@@ -65,10 +65,12 @@ export function tokenLines(access: TokenAccess) {
   const optionalAreas = access.areas
     .filter((area) => !isCore(area) && area.sees !== 'all')
     .map(({ area, isOwnPackagesOnly }) => (isOwnPackagesOnly ? 'the full list of updates' : area));
-  const lines = firstLines(
+  const lines = opening(
     [`${access.identity.id} ${writeText(access)}`, visibility],
-    optionalAreas.length > 0 && `It would need extra privileges for ${inSentence(optionalAreas)}`,
-    access.areas.some(({ isByLogs }) => isByLogs) && 'It sees backups only through task logs',
+    [
+      optionalAreas.length > 0 && `The token would need extra privileges for ${inSentence(optionalAreas)}`,
+      access.areas.some(({ isByLogs }) => isByLogs) && 'It sees backups only through task logs',
+    ],
   );
   return { ...lines, priority: priorityOf({ warning: [!access.holdsAny, countWritePrivileges(access), limitedAreas.length] }) };
 }

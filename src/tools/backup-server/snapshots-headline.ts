@@ -39,7 +39,7 @@ export function snapshotLines(backups: FoundBackups, filters: BackupFilters, gap
   const stateCounts = [...groupBy(verdicts, ({ state }) => state)].map(([state, { length }]) => `${length} ${state}`);
   return {
     headline: `${pagePrefix}${summary || `No backups are overdue or known to be damaged${caveat}`}`,
-    subline: `${countText}: ${stateCounts.join(', ')}.`,
+    subline: `Found ${countText}: ${stateCounts.join(', ')}.`,
   };
 }
 

@@ -54,7 +54,7 @@ describe('check_backup_coverage', () => {
     const rows = guestsOf((await noon.call('check_backup_coverage', { fields: ['vmid', 'days', 'reason'] })).text);
     await noon.close();
     const of = (vmid: number) => rows.find((row) => row['vmid'] === String(vmid));
-    expect(of(100)).toMatchObject({ days: 'b'.repeat(14), reason: 'its backups lack scsi1 (500 GiB)' });
+    expect(of(100)).toMatchObject({ days: 'b'.repeat(14), reason: 'its backups lack scsi1 (500 GiB on nas-media)' });
     expect(of(122)?.['days']).toMatch(/^b+o+$/);
     expect(of(122)?.['reason']).toMatch(/^failed \d+ times: not running after/);
     // pbs-offsite can't be read.
@@ -233,7 +233,7 @@ describe('check_backup_coverage', () => {
         ).toBeLessThanOrEqual(120);
         seen.push(...guestsOf(text).map((r) => r['vmid'] ?? ''));
         cursor = cursorOf(text);
-        const [, all, withoutJob] = /^On this page.*\n.* (\d+) guests in all, (\d+) in no enabled backup job/.exec(text) ?? [];
+        const [, all, withoutJob] = /^On this page.* (\d+) guests in all, (\d+) in no enabled backup job/s.exec(text) ?? [];
         totals.add(`${all} ${withoutJob}`);
         states.push(...guestsOf(text).map((r) => r['state']));
         if (cursor !== undefined) expect(text).toContain('more to read');
@@ -282,7 +282,7 @@ describe('check_backup_coverage', () => {
       // Seventeen requests are for the targets' alarms, and three for the class of a passed-through device.
       expect(stats.requests - logs).toBeLessThanOrEqual(48 + 17 + 3 + MAX_LOOKUPS);
       expect(text.length).toBeLessThanOrEqual(10_000);
-      expect(headlineOf(text)).toMatch(/\. In all, \d+ of \d+ guests/);
+      expect(headlineOf(text)).toMatch(/^\d+ of \d+ guests/);
       for (const canary of big.demo.canaries) expect(text).not.toContain(canary);
     } finally {
       await big.close();

@@ -44,10 +44,8 @@ export async function withoutOtherClusters(
 
 export function orphansText(orphans: readonly LabelledOrphan[]): string | false {
   const vmidCount = new Set(orphans.map(({ vmid }) => vmid)).size;
-  const whose = orphans.some(({ absence }) => absence === 'unknown')
-    ? 'whose guest is deleted or hidden'
-    : 'with no matching guest';
-  return vmidCount > 0 && `There are also backups of ${counted(vmidCount, 'VMID')} ${whose}`;
+  const whose = orphans.some(({ absence }) => absence === 'unknown') ? 'deleted, foreign or hidden' : 'deleted or foreign';
+  return vmidCount > 0 && `There are also backups of ${counted(vmidCount, `${whose} guest`)}`;
 }
 
 export function orphanRow(orphan: LabelledOrphan) {

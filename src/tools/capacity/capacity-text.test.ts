@@ -20,7 +20,7 @@ test('enough memory is no comfort if Ceph would stop', async () => {
 });
 
 test('a short history waits for the second line', async () => {
-  const lines = (await linesOfRecorded('garage', 'check_capacity')).slice(0, 2);
+  const lines = (await linesOfRecorded('barn-healthy', 'check_capacity')).slice(0, 2);
   expect(lines.map((line) => line.includes('too short'))).toEqual([false, true]);
 });
 

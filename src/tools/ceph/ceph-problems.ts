@@ -1,8 +1,7 @@
 /** What get_ceph_status says is wrong, and what to do about it. */
 
 import { priorityOf } from '../../answer/priority.ts';
-import { sentences } from '../../answer/summary.ts';
-import { counted, formatPercent, shortList } from '../../answer/units.ts';
+import { counted, formatPercent, inSentence, shortList } from '../../answer/units.ts';
 import { changeText } from '../../findings/advice.ts';
 import { cephNodeOf, flagAdvice, isHalting, onCephNode } from '../../health/ceph/ceph-advice.ts';
 import { adviceOn, type CodeAdvice, OSD_DOWN, OSD_OUT, urgencyOf } from '../../health/ceph/ceph-codes.ts';
@@ -14,11 +13,10 @@ import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { unique } from '../../util/collections/unique.ts';
+import { opening, said } from '../common/first-lines.ts';
 import { describeOsds } from './osd-states.ts';
 
 const MAX_NAMES = 3;
-/** The subline names this many problems, and only counts the rest. */
-const MAX_SUBLINE_PROBLEMS = 4;
 
 /** A problem, with its description (`happened`) and what to do about it (`remark`, `command` and `change`). */
 interface Problem extends CodeAdvice {
@@ -67,34 +65,35 @@ export function cephHeadline(map: CephMap, problems: readonly Problem[], { nodes
     const names = unique(group.flatMap(({ names }) => names));
     return names.length === 0 ? description : `${description} (${shortList(names, MAX_NAMES)})`;
   });
-  const [worst, ...others] = [
+  const fewMonitors = hasTooFewMonitors(status, nodes.length) && `Ceph has only ${counted(status.monitors.length, 'monitor')}`;
+  const [worst, ...others] = said([
     ...reported,
     ...poolRisks(pools).map(({ pool, text }) => `Pool ${pool} has ${text}`),
-    ...(hasTooFewMonitors(status, nodes.length) ? [`Ceph has only ${counted(status.monitors.length, 'monitor')}`] : []),
-  ];
-  const sublineProblems = others.slice(0, MAX_SUBLINE_PROBLEMS);
-  if (others.length > MAX_SUBLINE_PROBLEMS)
-    sublineProblems.push(`The tables have ${counted(others.length - MAX_SUBLINE_PROBLEMS, 'more problem')}`);
+    fewMonitors,
+  ]);
   const statusSentence = `Ceph's status is ${status.health}.`;
   const withoutProblem = status.health === 'HEALTH_OK' ? 'Ceph is healthy (HEALTH_OK).' : statusSentence;
   return {
-    headline: worst === undefined ? withoutProblem : `${worst}. ${statusSentence}`,
+    ...opening(
+      worst === undefined ? [withoutProblem] : [worst, statusSentence],
+      [status.managerAvailable === false && NO_MANAGER_NOTE, others[0], fewMonitors],
+      [...others, usageSentence(status)],
+    ),
     priority: priorityOf({
       critical: [status.health === 'HEALTH_ERR', status.checks.filter(isSevereCephCheck).length],
       warning: [problems.length, worst !== undefined],
       // A cluster with a healthy Ceph says more than one without Ceph.
       info: [true],
     }),
-    subline: sentences([...sublineProblems, ...usageSentences(status)]),
   };
 }
 
-function usageSentences({ osds, osdsUp, used, total, managerAvailable, misplaced }: CephStatus): readonly string[] {
+function usageSentence({ osds, osdsUp, used, total, managerAvailable, misplaced }: CephStatus): string {
   const figures = osds === undefined ? [] : [`${osdsUp ?? '?'} of ${osds} OSDs are up`];
-  if (managerAvailable === false) return [...figures, NO_MANAGER_NOTE];
+  if (managerAvailable === false) return inSentence(figures);
   if (used !== undefined && total) figures.push(`${formatPercent(used / total)} of the space is used`);
   if (misplaced) figures.push(`${formatPercent(misplaced)} of the data has yet to move`);
-  return figures;
+  return inSentence(figures);
 }
 
 /** Problems with the same advice share a row. */

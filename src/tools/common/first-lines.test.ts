@@ -1,23 +1,36 @@
 import { expect, test } from 'vitest';
-import { asSentences, firstLines, firstNonEmpty } from './first-lines.ts';
+import { withReason } from '../../answer/summary.ts';
+import { opening, openWithFirst } from './first-lines.ts';
 
-test.each([
-  [156, 160],
-  [157, 9],
-])('a wording of %d characters is taken only if the line has at most 160', (chars, length) => {
-  expect(firstLines(['a', firstNonEmpty([[], ['x'.repeat(chars), 'short']])]).headline).toHaveLength(length);
+test('length chooses nothing', () => {
+  const long = 'x'.repeat(300);
+  expect(opening(['a', false, long], [long.toUpperCase()])).toEqual({
+    headline: `a. ${long}.`,
+    subline: `${long.toUpperCase()}.`,
+    asides: [],
+  });
 });
 
-test('what matters most stays in the first line, even if no wording fits', () => {
-  expect(firstLines(['a', firstNonEmpty([['x'.repeat(300), 'x'.repeat(200)], ['other']])]).headline).toHaveLength(204);
+test('the second line has two sentences, and further facts become notes', () => {
+  expect(openWithFirst([false, 'a', 'b', undefined, 'c', 'd'])).toEqual({ headline: 'a.', subline: 'b. c.', asides: ['d.'] });
+});
+
+test('nothing is said twice', () => {
+  expect(opening(['a'], ['a', 'b', 'b'], ['a', 'b'])).toEqual({ headline: 'a.', subline: 'b.', asides: [] });
+});
+
+test('what the tables show only fills the second line', () => {
+  expect(opening(['a'], ['b'], ['c', 'd'])).toEqual({ headline: 'a.', subline: 'b. c.', asides: [] });
 });
 
 test('a quote keeps its own punctuation', () => {
-  expect(asSentences(["it failed: couldn't connect!", undefined, 'it is off'])).toBe("It failed: couldn't connect! It is off.");
+  expect(opening(["It failed: couldn't connect!", 'It is off']).headline).toBe("It failed: couldn't connect! It is off.");
 });
 
-test('what the first line has no room for keeps its order in the second', () => {
-  const long = 'x'.repeat(200);
-  expect(firstLines(['a', false, 'b', long, 'c'], 'd')).toEqual({ headline: 'a. b.', subline: `${long}. c. d.` });
-  expect(firstLines([long])).toEqual({ headline: `${long}.`, subline: undefined });
+test.each([
+  ['it failed', 'disk full', 'it failed: disk full'],
+  ['it failed', 'zstd: disk full.', 'it failed (zstd: disk full)'],
+  ['No: it failed', 'disk full', 'No: it failed (disk full)'],
+])('a sentence gets one colon of its own: %s, %s', (statement, reason, sentence) => {
+  expect(withReason(statement, reason)).toBe(sentence);
 });

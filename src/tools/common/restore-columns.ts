@@ -5,7 +5,9 @@ import type { BackupCopy } from '../../models/backups/copy.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 
 export const restoreColumns = {
-  volid: whole(text('for qmrestore or pct restore: the newest usable backup or, if that is in doubt, an older one')),
+  volid: whole(
+    text('for qmrestore or pct restore: the newest usable backup or, if that is in doubt, an older one; none for a synced copy'),
+  ),
   backup_node: text("the only node on which that volid is valid, if it isn't the guest's"),
 };
 

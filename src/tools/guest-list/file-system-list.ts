@@ -12,7 +12,7 @@ import { readGuestFileSystems } from '../../pve/guests/read-guest-file-systems.t
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { staleInventoryGaps } from '../../pve/inventory/inventory-gaps.ts';
-import { firstLines } from '../common/first-lines.ts';
+import { opening } from '../common/first-lines.ts';
 
 const MAX_NAMED = 3;
 
@@ -50,7 +50,7 @@ export async function listFileSystems(call: Call, guests: readonly Guest[], inve
       ? `No file system that was read is nearly full. The fullest${among} is ${fullest[0]}`
       : `${counted(nearlyFullCount, 'file system is', 'file systems are')} nearly full${among}: ${inSentence(fullest.slice(0, nearlyFullCount), 'and', MAX_NAMED)}`;
   return {
-    ...firstLines([measuredGuestCount > 0 && verdict, `File system usage is known for ${measuredGuestCount} of ${running}`]),
+    ...opening([measuredGuestCount > 0 && verdict, `File system usage is known for ${measuredGuestCount} of ${running}`]),
     priority: priorityOf({ warning: [nearlyFullCount > 0] }),
     gapsToHighlight: fileSystems,
     gapsAlreadyInHeadline: omissionGaps(...fileSystems.omissions),

@@ -67,7 +67,7 @@ const LEADER_PHRASES: Readonly<Record<Figure, (value: number, row: InventoryRow)
 };
 
 function memorySourceRemark(row: InventoryRow): string {
-  return row.mem_from_host ? " (the host's figure)" : '';
+  return row.mem_from_host ? ', as the host sees it' : '';
 }
 
 function describeCounter(bytes: number, { uptime }: InventoryRow): string {
@@ -87,7 +87,6 @@ export function leaderSentences(sort: Sort, sortedBy: (sort: Sort) => readonly L
   const leader = `${guestTitle(top.guest)} ${LEADER_PHRASES[sort](value, top.row)}`;
   const absoluteSort = ABSOLUTE_SORTS[sort];
   if (absoluteSort === undefined) return [leader];
-  return sortedBy(absoluteSort)[0]?.guest === top.guest
-    ? [leader, 'It also uses the most in absolute terms']
-    : [leader, ...leaderSentences(absoluteSort, sortedBy)];
+  const isTopOfBoth = sortedBy(absoluteSort)[0]?.guest === top.guest;
+  return [leader, ...(isTopOfBoth ? ['It also uses the most in absolute terms'] : leaderSentences(absoluteSort, sortedBy))];
 }

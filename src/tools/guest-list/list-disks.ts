@@ -23,7 +23,7 @@ import { storageCoverage } from '../../pve/inventory/inventory-gaps.ts';
 import type { PageRequest } from '../../toolkit/define-tool.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { type FieldRules, resolveFields } from '../common/fields.ts';
-import { firstLines, type Sentence } from '../common/first-lines.ts';
+import { opening, type Sentence } from '../common/first-lines.ts';
 import {
   collectGaps,
   foundSentences,
@@ -102,7 +102,7 @@ export async function listDisks(call: Call, selection: Selection, query: DiskQue
     keepsFields: true,
     leadingFields: leadingFieldsOf(fields),
     output: { disks: fields.table, storages: totalsTable },
-    ...firstLines([
+    ...opening([
       isLargestFirst && largestDiskSentence(disks),
       ...foundSentences(countDisks(disks, storage), scan, selection, page),
     ]),

@@ -165,7 +165,7 @@ describe('list_guests', () => {
     try {
       const { text } = await old.call('list_guests', { sort: 'disk' });
       expect(tableOf(text).map((r) => r['vmid'])).toEqual(['203', '204', '200', '221', '220']);
-      expect(text).toMatch(/running VMs can't be checked: before 9\.0 that needs VM\.Monitor, which allows far more/);
+      expect(text).toMatch(/running VMs can't be checked: before Proxmox VE 9 that needs VM\.Monitor, which allows far more/);
       expect(text).not.toContain('Hidden');
       expect(old.demo.requests.filter(({ path }) => path.includes('/agent/'))).toEqual([]);
     } finally {

@@ -12,7 +12,7 @@ import { mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { PageRequest } from '../../toolkit/define-tool.ts';
 import { type FieldRules, type Fields, resolveFields } from '../common/fields.ts';
-import { firstLines, namesWithVerb } from '../common/first-lines.ts';
+import { namesWithVerb, opening } from '../common/first-lines.ts';
 import { nicColumns, nicRow, rateNotes } from '../guests/config-rows.ts';
 import { addressCellOfNic } from './address-values.ts';
 import {
@@ -90,7 +90,7 @@ export async function listNics(call: Call, selection: Selection, page: PageReque
     keepsFields: true,
     leadingFields: leadingFieldsOf(fields),
     output: { nics: fields.table },
-    ...firstLines([
+    ...opening([
       ...foundSentences(counted(rows.length, 'network card'), configScan, selection, page),
       unplugged.length > 0 && `${namesWithVerb(unplugged, 'is', 'are')} disconnected`,
     ]),

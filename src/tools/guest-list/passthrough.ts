@@ -10,7 +10,7 @@ import { remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import { isOnline } from '../../pve/inventory/inventory.ts';
 import type { PageRequest } from '../common/define-tool.ts';
-import { firstLines } from '../common/first-lines.ts';
+import { opening } from '../common/first-lines.ts';
 import { collectGaps, type Selection } from './device-lists.ts';
 
 export const passthroughTable = namedBy(
@@ -40,7 +40,7 @@ export async function passthroughAnswer(call: Call, selection: Selection, { afte
   const progress = `Read ${scan.configs.length} of ${counted(guests.length, `${visiblePrefix(coverage)}guest`)}`;
   const nameList = rows.length === 0 ? '' : `: ${inSentence(rows.map(labelInSentence), 'and', 3)}`;
   return {
-    ...firstLines([`Found ${counted(rows.length, 'guest')} with passthrough or host folders${nameList}`, progress]),
+    ...opening([`Found ${counted(rows.length, 'guest')} with passthrough or host folders${nameList}`, progress]),
     gapsToHighlight: scan.gaps,
     sections: {
       passthrough: {

@@ -57,7 +57,7 @@ describe('get_guest', () => {
     expect(await first(h, 106)).toContain("stopped. It can't start: scsi0 is on nosuchstore, which is not defined");
     expect(await first(h, 110)).toContain("stopped. It can't start: locked (backup)");
     // An auditor can't list disk images, so the reason has to come from the log of the last start attempt.
-    expect(await first(h, 107)).toMatch(/Its last start failed 2 d ago: .*Could not open: No such file or directory\./);
+    expect(await first(h, 107)).toMatch(/Its last start failed 2 d ago \(.*Could not open: No such file or directory\)\./);
     expect(await first(h, 108)).toMatchInlineSnapshot(
       `"büro-srv-ñ (VM 108) on pve1 is stopped. Its disk move failed 1.2 d ago: received interrupt."`,
     );
@@ -91,9 +91,9 @@ describe('get_guest', () => {
     const guest = world.guests.get(100);
     const facts = guest?.detail.agent.kind === 'answers' ? guest.detail.agent.facts : undefined;
     const { text } = await older.call('get_guest', { name: 'web-01' });
-    expect(headlineOf(text)).toContain('web-01 (VM 100) on pve1 is running. A disk of guest 100 is on an unavailable storage');
+    expect(headlineOf(text)).toContain('web-01 (VM 100) on pve1 is running. A disk of VM 100 is on an unavailable storage');
     expect(headlineOf(text)).toMatchInlineSnapshot(
-      `"web-01 (VM 100) on pve1 is running. A disk of guest 100 is on an unavailable storage: scsi1 is on nas-media, which is not reachable."`,
+      `"web-01 (VM 100) on pve1 is running. A disk of VM 100 is on an unavailable storage: scsi1 is on nas-media, which is not reachable."`,
     );
     expect(recordOf(text, 'guest')).toMatchObject({
       cpus: String(guest?.cpus),
@@ -238,7 +238,7 @@ describe('get_guest', () => {
     expect(text).toMatch(/^Not checked\b.*other nodes' local storages/m);
     const thorough = await older.call('get_guest', { vmid: 102, sections: ['backups'] });
     expect(headlineOf(thorough.text)).toMatch(
-      /No backup was found on the \d storages checked, but 2 other storages may hold one/,
+      /No backup was found on the \d storages checked, but 2 storages that couldn't be read may hold one/,
     );
     expect(thorough.text).toContain('local (pve2)');
     const scoped = await openHarness({ demo: older.demo, role: 'scoped' });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { config, guest, NOW, task } from '../../../test/support/health-facts.ts';
-import { strandedClauses } from './guest-moves-text.ts';
+import { strandedText } from './guest-moves-text.ts';
 
 const DISK = 'local:100/vm-100-disk-0.raw';
 
@@ -15,7 +15,7 @@ function leadFor({ volume = DISK, isListedAsMissing = false, haState = undefined
   const tasks = [failedStart, task('qmstart', { node: 'n2', start: NOW - 600, state: 'ok', status: 'OK' })];
   const current = config('qemu', { scsi0: `${volume},size=8G` });
   const failure = { start: failedStart.start, why: failedStart.status };
-  const [clause] = strandedClauses({
+  const clause = strandedText({
     guest: guest(100, { node: 'n1', status: 'stopped', haState }),
     inventory: { storages: [{ node: 'n1', storage: 'local', shared: false }] },
     details: { tasks, config: isConfigRead ? current : undefined, replication: [] },

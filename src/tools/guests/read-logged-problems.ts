@@ -3,6 +3,7 @@
  * one, and errors in a task that ended with OK.
  */
 
+import { withReason } from '../../answer/summary.ts';
 import { formatDuration } from '../../answer/units.ts';
 import { attempt } from '../../api/attempt.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
@@ -85,5 +86,5 @@ export function isSerious({ error }: LoggedProblem): boolean {
 
 export function describeLogged({ task, error, why }: LoggedProblem, nowMs: number): string {
   const ago = task.start === undefined ? '' : ` ${formatDuration(Math.max(0, nowMs / 1000 - task.start))} ago`;
-  return error === undefined ? `its backup failed${ago}: ${why}` : `its ${actionName(task)} logged an error${ago}: ${why}`;
+  return withReason(error === undefined ? `its backup failed${ago}` : `its ${actionName(task)} logged an error${ago}`, why);
 }

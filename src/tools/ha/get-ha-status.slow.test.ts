@@ -39,7 +39,7 @@ describe('get_ha_status', () => {
     expect(problems.map((r) => r['sid'])).toEqual(['vm:130', 'ct:220', 'vm:9901']);
     expect(rows.slice(0, problems.length)).toEqual(problems);
     expect(problems.find((r) => r['sid'] === 'vm:9901')?.['problem']).toBe('no such guest');
-    expect(text).toMatch(/given up on ct:220 .*vm:130.*\n.*vm:9901.* 8 managed resources/);
+    expect(text).toMatch(/given up on ct:220 .*\n.*vm:130.*vm:9901/);
   });
 
   test('flags a manager that has been silent for over two minutes, but not for a few seconds', () => {
@@ -122,7 +122,7 @@ test("a guest's moves are read only after its uptime was reset, and stand beside
   Object.assign(world.guests.get(100) ?? {}, { startedAt: now - 280 });
   const { text } = await callAs(h.demo, 'auditor', 'get_ha_status');
   expect(rowOf(text)?.['moves']).toMatch(/^4 /);
-  expect(openingOf(text)).toMatch(/repeated migrations of vm:100\./);
+  expect(text).toMatch(/repeated migrations of vm:100\./);
   expect(recordOf(text, 'ha')).toHaveProperty('scheduler');
 
   h.demo.faults.add({ kind: 'status-500', match: '/cluster/tasks' });
@@ -134,7 +134,7 @@ test('a cluster without HA is not an error', async () => {
   const h = await openHarness({ standalone: true });
   const { text, isError } = await h.call('get_ha_status');
   expect(isError).toBe(false);
-  expect(text).toMatch(/^HA is not in use: no guest is managed\.\nquorum: yes/);
+  expect(text).toMatch(/^HA is not in use: it manages no guest\.\nquorum: yes/);
   await h.close();
 });
 
@@ -155,7 +155,8 @@ test('the headline names a node in maintenance, and the guests that have left it
   const { h, rewrite } = await openRewritable();
   const clause = async () => {
     const { text } = await callAs(h.demo, 'auditor', 'get_ha_status');
-    return openingOf(text)
+    return [openingOf(text), ...linesOf(text, 'Note')]
+      .join(' ')
       .split('. ')
       .find((part) => part.includes('Maintenance'))
       ?.match(/pve\d|vm:100/g);
@@ -182,7 +183,7 @@ async function whileUnmoved(groups: readonly object[], hastate = 'maintenance') 
 
 test('a guest that its group holds on a node in maintenance is named with that group, and needs no further call', async () => {
   const text = await whileUnmoved([{ group: 'own', type: 'group', nodes: 'pve1', restricted: 1 }]);
-  expect(openingOf(text)).toMatch(/\. 100 [^.]*group own/);
+  expect(linesOf(text, 'Note')).toContainEqual(expect.stringMatching(/^100 [^.]*group own/));
   expect(linesOf(text, 'Next').filter((line) => line.includes('sections=migration'))).toEqual([]);
 });
 

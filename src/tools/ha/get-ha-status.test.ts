@@ -34,7 +34,7 @@ test.each([
   expect(structured.summary.includes("hasn't moved 100")).toBe(isNamed);
 });
 
-test('the latest fencing is in the first lines, and an earlier one in a note', async () => {
+test('the latest fencing follows what is wrong now, and comes before an earlier one', async () => {
   const recovered = (sid: string, from: string) =>
     `pve-ha-crm[153]: recover service '${sid}' from fenced node '${from}' to node 'pve1'`;
   const story = await openStory({
@@ -52,7 +52,9 @@ test('the latest fencing is in the first lines, and an earlier one in a note', a
       ],
     },
   });
-  const { summary, notes } = await story.ask('get_ha_status');
-  expect(summary).toMatch(/pve2 was fenced/);
-  expect(notes).toContainEqual(expect.stringMatching(/^Earlier, .*pve3 was fenced/));
+  const { notes } = await story.ask('get_ha_status');
+  expect(notes.filter((note) => note.includes('was fenced'))).toEqual([
+    expect.stringMatching(/^Node pve2 was fenced/),
+    expect.stringMatching(/^Earlier, .*pve3 was fenced/),
+  ]);
 });

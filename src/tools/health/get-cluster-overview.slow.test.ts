@@ -16,7 +16,7 @@ describe('get_cluster_overview', () => {
     expect(text.length).toBeLessThan(3_500);
     expect(text).not.toMatch(/undefined|NaN|\[object/);
     expect(sublineOf(text)).toMatch(
-      /\. Cluster demo \(Proxmox VE 9\.3\.1\): quorate, 2 of 3 nodes online\. 32 guests \(17 running\) and 3 templates\. /,
+      /\. Cluster demo \(Proxmox VE 9\.3\.1\) is quorate, with 2 of 3 nodes online; it has 32 guests \(17 running\) and 3 templates\.$/,
     );
     const findings = tableOf(text, 'findings').map((row) => `${row['what']}: ${row['on']} ${row['evidence']}`);
     const says = (words: RegExp) => expect(findings.filter((finding) => words.test(finding))).toHaveLength(1);
@@ -50,7 +50,7 @@ describe('get_cluster_overview', () => {
 
   test('shows the top of the findings of check_health with the same counts, at the first call as at the second', async () => {
     const rows = (text: string) => tableOf(text, 'findings').map((row) => `${row['severity']} ${row['what']}`);
-    const counts = (text: string) => /\d+ critical, \d+ warnings/.exec(text)?.[0];
+    const counts = (text: string) => /(\d+) critical problems(?:,| and) (\d+) warnings/.exec(text)?.slice(1).join();
     h.session.clearCache();
     // Only hard disks are read differently.
     onTestFinished(withoutHardDisks(h.demo));
@@ -78,15 +78,15 @@ describe('get_cluster_overview', () => {
   });
 
   test('reports the same number of failed tasks as list_recent_tasks', async () => {
-    const [, second = ''] = (await h.call('get_cluster_overview')).text.split('\n');
+    const overview = await h.call('get_cluster_overview');
     const { text } = await h.call('list_recent_tasks', { state: 'failed', since: '24h' });
-    expect(/(\d+) failed tasks/.exec(second)?.[1]).toBe(/^(\d+) tasks failed/.exec(text)?.[1]);
+    expect(/(\d+) tasks failed/.exec(overview.text)?.[1]).toBe(/^(\d+) tasks failed/.exec(text)?.[1]);
   });
 
   test('T7 reports no quorum problem on a standalone node', async () => {
     const alone = await openHarness({ standalone: true, coarseHistory: true });
     const { text } = await alone.call('get_cluster_overview');
-    expect(sublineOf(text)).toMatch(/Standalone node pve1( \(Proxmox VE 9\.3\.1\))?\./);
+    expect(sublineOf(text)).toMatch(/Node pve1( \(Proxmox VE 9\.3\.1\))? is standalone/);
     expect(recordOf(text, 'cluster')['quorum']).toBe('not needed: standalone node');
     expect(text).not.toMatch(/quorate/i);
     expect(alone.demo.requests.some((r) => r.path.startsWith('/cluster/config'))).toBe(false);
@@ -95,12 +95,12 @@ describe('get_cluster_overview', () => {
 
   test('without privileges, shows what is known, and reports the rest as hidden', async () => {
     const { text } = await callAs(h.demo, 'noacl', 'get_cluster_overview');
-    expect(sublineOf(text)).toMatch(/Cluster.*: 2 of 3 nodes online\. This token can't see any guests\./);
+    expect(text).toMatch(/^.*This token can't see any guests\.\n.*has 2 of 3 nodes online\./);
     for (const what of ['Sys.Audit on /', 'VM.Audit on /vms', 'Datastore.Audit on /storage'])
       expect(text).toMatch(new RegExp(`^Hidden: .*: needs ${what}`, 'm'));
     expect(text).not.toMatch(/## guests|if_node_fails/);
     expect(headlineOf(text)).toMatchInlineSnapshot(
-      `"This token has no privileges, so almost nothing can be seen. pve3 is offline."`,
+      `"This token has no privileges, so almost nothing can be seen. pve3 is offline. Only 32 of 223 checks could be run. This token can't see any guests."`,
     );
   });
 

@@ -14,8 +14,8 @@ test("a few minutes of the journal don't pass for most of it", async () => {
 });
 
 test.each(['check_health', 'get_cluster_overview'])("%s says that most checks couldn't be run", async (tool) => {
-  const [, counts] = await linesOf('office-pool', tool);
-  expect(counts).toMatch(/Only \d+ of \d+ checks could be run/);
+  const [headline] = await linesOf('office-pool', tool);
+  expect(headline).toMatch(/Only \d+ of \d+ checks could be run/);
 });
 
 test('a failed read is named after its endpoint', async () => {

@@ -1,7 +1,7 @@
 /**
  * Says what an answer of `check_health` doesn't cover, or can't see. With `node=pve2`:
  *
- *     Note: This covers only pve2, not the cluster as a whole.
+ *     Note: This covers only pve2, not the whole cluster.
  */
 
 import type { OldData } from '../../api/freshness.ts';
@@ -30,7 +30,7 @@ export function healthNotes(
 
 function scopeNotes({ node, vmid }: CheckSelection): readonly string[] {
   const scope = vmid === undefined ? node : `guest ${vmid} and what it depends on`;
-  return scope === undefined ? [] : [`This covers only ${scope}, not the cluster as a whole.`];
+  return scope === undefined ? [] : [`This covers only ${scope}, not the whole cluster.`];
 }
 
 /** Says what only the first page checks. `from` is 0 there, and below `GROUP_PAGES` on a page that continues with more guests. */

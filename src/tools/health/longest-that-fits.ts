@@ -3,6 +3,8 @@
 import type { Answer } from '../../answer/answer.ts';
 import { shortenedTo } from '../../answer/render.ts';
 import type { OutputSpec } from '../../answer/spec.ts';
+import { LABELS } from '../../answer/text-lines.ts';
+import { sum } from '../../answer/units.ts';
 
 /** The parts of an answer that differ between its longer and shorter versions. */
 export type Version<O extends OutputSpec> = Pick<Answer<O>, 'sections' | 'sectionsForText' | 'notes' | 'omits'>;
@@ -22,5 +24,7 @@ export function longestThatFits<O extends OutputSpec>(
   { output, maxChars, listVersions, now }: Choice<O>,
 ): Answer<O> {
   const [longest] = listVersions();
-  return shortenedTo(maxChars, output, { ...answer, ...longest, shorterVersions: listVersions }, now);
+  // These become notes only later.
+  const asidesChars = sum((answer.asides ?? []).map((aside) => `${LABELS.note}: ${aside}\n`.length));
+  return shortenedTo(maxChars - asidesChars, output, { ...answer, ...longest, shorterVersions: listVersions }, now);
 }

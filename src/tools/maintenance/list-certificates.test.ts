@@ -22,9 +22,7 @@ describe('list_certificates', () => {
     ]);
     const own = world.areas.maintenance.node('pve2').certificates.find((c) => c.filename === 'pveproxy-ssl.pem');
     expect(rows[0]).toMatchObject({ days_left: '9', fingerprint: own?.fingerprint, issuer: 'R11' });
-    expect(text.split('\n')[0]).toBe(
-      'pveproxy-ssl.pem on pve2 expires in 9 d. Found 4 certificates on 2 nodes. pve3 is offline.',
-    );
+    expect(text.split('\n')[0]).toBe("pveproxy-ssl.pem on pve2 expires in 9 d. Couldn't check pve3 (offline).");
     expect(text).not.toContain('BEGIN CERTIFICATE');
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     expect(stats.requests).toBe(3);

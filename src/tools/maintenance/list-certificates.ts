@@ -14,7 +14,7 @@ import { type Certificate, readCertificates } from '../../pve/maintenance/read-c
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { firstLines, type Sentence } from '../common/first-lines.ts';
+import { openWithFirst, type Sentence } from '../common/first-lines.ts';
 import { node } from '../common/params.ts';
 
 const USES: Readonly<Record<Certificate['use'], string>> = {
@@ -67,7 +67,7 @@ export const listCertificates = defineTool({
     return {
       ...(reads.results.length === 0
         ? { headline: `The certificates of ${namesOrCount(nodes, 'node')} could not be read.` }
-        : firstLines([
+        : openWithFirst([
             ...expirySentences(rows, now, warnDays),
             `Found ${counted(rows.length, 'certificate')} on ${counted(reads.results.length, 'node')}`,
           ])),

@@ -67,7 +67,7 @@ describe('list_updates, where the full list needs Sys.Modify', () => {
   test('without privileges, updates are unknown, not "none"', async () => {
     const { text } = await callAs(h.demo, 'noacl', 'list_updates');
     expect(text.split('\n')[0]).toMatchInlineSnapshot(
-      `"Updates and versions on 2 nodes could not be read. pve3 is offline. This token can't see the list of updates or package versions."`,
+      `"Updates and versions on 2 nodes could not be read. Couldn't check pve3 (offline), and this token can't see the list of updates or package versions."`,
     );
     expect(text).not.toContain('## updates');
     expect(text).toContain('Hidden: package versions: needs Sys.Audit on /nodes/pve1, /nodes/pve2');
@@ -79,7 +79,7 @@ describe('list_updates, where the full list needs Sys.Modify', () => {
     odd.demo.faults.add({ kind: 'changed', match: /\/apt\/versions$/, change: () => ({ body: others }) });
     const { text } = await odd.call('list_updates');
     expect(text.split('\n')[0]).toMatchInlineSnapshot(
-      `"Updates and versions on 2 nodes could not be read. pve3 is offline. This token can't see the list of updates."`,
+      `"Updates and versions on 2 nodes could not be read. Couldn't check pve3 (offline), and this token can't see the list of updates."`,
     );
     await odd.close();
   });

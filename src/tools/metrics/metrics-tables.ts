@@ -157,7 +157,7 @@ export function spanSection(measured: readonly Point[], grid: Grid, gaps: readon
   };
 }
 
-export function resolutionText({ resolutions }: Grid): string {
+function resolutionText({ resolutions }: Grid): string {
   return resolutions
     .filter(({ measured }) => measured > 0)
     .map(({ measured, step }) => `${counted(measured, 'sample')}${step === 0 ? '' : ` at ${formatDuration(step)} intervals`}`)

@@ -58,7 +58,7 @@ describe('list_hardware', () => {
     ]);
     expect(text).toContain('needs VM.Config.Options on /vms/200');
     expect(text.split('\n')[0]).toMatchInlineSnapshot(
-      `"101 (db-primary.demo.example) and 112 (opnsense) use 6 devices or host folders (1 guest not checked). This token can't see configurations of containers with environment variables (a Proxmox VE bug hides them)."`,
+      `"Guests 101 (db-primary.demo.example) and 112 (opnsense) use 6 devices or host folders (1 guest not checked). This token can't see configurations of containers with environment variables (a Proxmox VE bug hides them)."`,
     );
   });
 
@@ -91,21 +91,21 @@ describe('list_hardware', () => {
   test('query= filters by part of a name', async () => {
     const { text } = await h.call('list_hardware', { sections: ['pci'], query: 'NVIDIA' });
     expect(tableOf(text).map((r) => r['vendor'])).toEqual(Array.from({ length: 4 }, () => 'NVIDIA Corporation'));
-    expect(text.split('\n')[0]).toBe('Found 4 PCI devices matching "NVIDIA" on 2 nodes. pve3 is offline.');
+    expect(text.split('\n')[0]).toBe(`Found 4 PCI devices matching "NVIDIA" on 2 nodes. Couldn't check pve3 (offline).`);
   });
 
   test('unreadable mappings are not reported as absent', async () => {
     const off = h.demo.faults.add({ kind: 'status-500', match: '/cluster/mapping' });
     const { text } = await h.call('list_hardware', { sections: ['mappings'] });
     off();
-    expect(text.split('\n')[0]).toMatchInlineSnapshot(`"Mappings could not be read. pve3 is offline."`);
+    expect(text.split('\n')[0]).toMatchInlineSnapshot(`"Mappings could not be read. Couldn't check pve3 (offline)."`);
     expect(text).toMatch(/^Problem \(upstream\)/m);
   });
 
   test('without privileges, devices and mappings are reported as hidden', async () => {
     const { text } = await callAs(h.demo, 'noacl', 'list_hardware');
     expect(text.split('\n')[0]).toMatchInlineSnapshot(
-      `"PCI devices could not be read. Found no visible resource mappings. pve3 is offline. This token has no permissions, so it can't see PCI devices, PCI mappings, USB mappings or directory mappings."`,
+      `"PCI devices could not be read. Couldn't check pve3 (offline), and this token has no permissions, so it can't see PCI devices, PCI mappings, USB mappings or directory mappings."`,
     );
     expect(text).not.toContain('## pci');
     expect(text).toContain('Hidden: PCI devices: needs Sys.Audit or Sys.Modify on /');

@@ -27,7 +27,7 @@ describe('list_node_disks', () => {
       `
       [
         "ZFS pool tank on pve1 is degraded.",
-        "Also, thin pool pve/data on pve1 has used 96% of its metadata. Found 6 disks on pve1. SMART wasn't read. Pass health=true to read it, which may wake disks.",
+        "Also, thin pool pve/data on pve1 has used 96% of its metadata. SMART wasn't read, because that may wake disks (health=true reads it).",
       ]
     `,
     );
@@ -61,8 +61,8 @@ describe('list_node_disks', () => {
     expect(text.split('\n').slice(0, 2)).toMatchInlineSnapshot(
       `
       [
-        "ZFS pool tank on pve1 is degraded. pve3 is offline.",
-        "Also, /dev/sdb on pve1 is failing and /dev/sdd on pve1 is 96% worn. Found 8 disks on 2 nodes. The health of 1 disk is unknown.",
+        "ZFS pool tank on pve1 is degraded. Couldn't check pve3 (offline).",
+        "Also, /dev/sdb on pve1 is failing and /dev/sdd on pve1 is 96% worn. The health of 1 disk is unknown.",
       ]
     `,
     );
@@ -86,7 +86,7 @@ describe('list_node_disks', () => {
     const { text } = await h.call('list_node_disks', { node: 'pve1', sections: ['disks'], health: true });
     expect(text.split('\n').slice(0, 2)).toEqual([
       '/dev/sdb on pve1 is failing.',
-      'Also, /dev/sdd on pve1 is 96% worn. Found 6 disks on pve1. The health of 1 disk is unknown.',
+      'Also, /dev/sdd on pve1 is 96% worn. The health of 1 disk is unknown.',
     ]);
   });
 
@@ -154,5 +154,7 @@ test('if a token can see disks but not pools, the pools are reported as hidden',
     .prepare({ node: 'n1', sections: ['disks', 'zfs', 'lvmthin'] })
     .run(call, FIRST_PAGE);
   expect(gaps.hidden.map(({ what }) => what)).toEqual(['thin pools', 'ZFS pools']);
-  expect(headline).toMatchInlineSnapshot(`"Proxmox VE lists no disks on n1. This token can't see thin pools or ZFS pools."`);
+  expect(headline).toMatchInlineSnapshot(
+    `"Proxmox VE lists no physical disks on n1, so their health is unknown. This token can't see thin pools or ZFS pools."`,
+  );
 });

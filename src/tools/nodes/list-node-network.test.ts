@@ -45,7 +45,7 @@ describe('list_node_network', () => {
 
   test('pending changes are mentioned, and shown only with changes=true', async () => {
     const usual = await h.call('list_node_network', { node: 'pve1' });
-    expect(usual.text.split('\n')[1]).toContain('The table shows changes that pve1 applies only at the next reload');
+    expect(usual.text).toContain('The table shows changes that pve1 applies only at the next reload');
     expect(usual.text).not.toContain('mtu 1500');
     const shown = await h.call('list_node_network', { node: 'pve1', changes: true });
     expect(shown.text).toContain('-\tmtu 1500');

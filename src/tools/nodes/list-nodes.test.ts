@@ -11,7 +11,7 @@ describe('list_nodes', () => {
 
   test('lists all nodes with load and guest counts, including the offline one', async () => {
     const { text, stats } = await h.call('list_nodes');
-    expect(text).toMatch(/^2 of 3 nodes are online/);
+    expect(text).toMatch(/^pve3 is offline, and 2 of 3 nodes are online/);
     const rows = tableOf(text);
     expect(rows.map((r) => [r['node'], r['status']])).toEqual([
       ['pve1', 'online'],

@@ -58,20 +58,25 @@ const REPLICAS = { replicas: { n2: {}, n3: {} } };
 
 test.each([
   ['shared disks', { guests: { 100: { config: { onboot: 1 } } } }, undefined, []],
-  ['a local disk', { guests: { 100: onTank(100) } }, '100 copies up to 64 GiB', ['flag']],
-  ['a container too', { guests: { 100: onTank(100), 101: CONTAINER } }, '100 and 101 copies up to 72 GiB', ['down', 'flag']],
-  ['only a container', { guests: { 101: CONTAINER } }, '101 copies up to 8 GiB', ['down']],
+  ['a local disk', { guests: { 100: onTank(100) } }, '100 (g100) copies up to 64 GiB', ['flag']],
+  [
+    'a container too',
+    { guests: { 100: onTank(100), 101: CONTAINER } },
+    '100 (g100) and 101 (g101) copies up to 72 GiB',
+    ['down', 'flag'],
+  ],
+  ['only a container', { guests: { 101: CONTAINER } }, '101 (g101) copies up to 8 GiB', ['down']],
   ['a replicated disk', { guests: { 100: { ...onTank(100), ...REPLICAS } } }, undefined, ['flag']],
   [
     'a disk that replication leaves out',
     { guests: { 100: { ...onTank(100, { scsi1: 'tank:vm-100-disk-1,size=5G,replicate=0' }), ...REPLICAS } } },
-    '100 copies up to 5 GiB',
+    '100 (g100) copies up to 5 GiB',
     ['flag'],
   ],
   [
     'an unused disk',
     { guests: { 100: onTank(100, { unused0: 'tank:vm-100-disk-1' }) } },
-    '100 copies up to 64 GiB',
+    '100 (g100) copies up to 64 GiB',
     ['unknown', 'flag'],
   ],
   [
@@ -80,7 +85,12 @@ test.each([
     undefined,
     [],
   ],
-  ['a VM that HA moves', { ...HA_MIGRATES, guests: { 100: { ...onTank(100), ha: 'started' } } }, '100 copies up to 64 GiB', []],
+  [
+    'a VM that HA moves',
+    { ...HA_MIGRATES, guests: { 100: { ...onTank(100), ha: 'started' } } },
+    '100 (g100) copies up to 64 GiB',
+    [],
+  ],
   [
     'a VM that HA restarts elsewhere',
     { options: { ha: 'shutdown_policy=failover' }, guests: { 100: { config: { unused0: 'lvm:vm-100-disk-1' }, ha: 'started' } } },
@@ -90,7 +100,7 @@ test.each([
   [
     'a container without a quota',
     { guests: { 100: onTank(100), 101: { type: 'lxc', config: { onboot: 1, rootfs: 'tank:subvol-101-disk-0,size=0T' } } } },
-    '100 and 101 copies up to 64 GiB',
+    '100 (g100) and 101 (g101) copies up to 64 GiB',
     ['unknown', 'down', 'flag'],
   ],
   [
@@ -102,7 +112,7 @@ test.each([
   [
     'a container that HA moves',
     { ...HA_MIGRATES, guests: { 101: { ...CONTAINER, ha: 'started' } } },
-    '101 copies up to 8 GiB',
+    '101 (g101) copies up to 8 GiB',
     ['down'],
   ],
   ['a VM that has to stay', { guests: { 100: onTank(100, STAYS.config) } }, undefined, []],

@@ -178,9 +178,7 @@ describe('SDN that is unused, not installed or not loaded', () => {
       }),
       FIRST_PAGE,
     );
-    expect(answer.headline).toMatchInlineSnapshot(
-      `"SDN has errors in "wan" on b. a and b haven't loaded the latest SDN configuration. Found 1 zone. This token has a limited view of SDN objects."`,
-    );
+    expect(answer.headline).toMatchInlineSnapshot(`"SDN has errors in "wan" on b. This token can't see all SDN objects."`);
   });
 
   test('missing SDN packages are not an error', async () => {

@@ -43,7 +43,7 @@ describe('list_storage_content', () => {
     expect(text.length).toBeLessThan(3_000);
     // The default token can't see backup sizes, so the answer must not claim that any backup is intact.
     expect((await h.call('list_storage_content', { content: 'backup' })).text).toMatch(
-      /^.* Their size and verification state aren't visible to this token\./,
+      /^.* Can't tell whether any is empty or damaged\..*can't see .*backup sizes and verification\./,
     );
     const one = await callAs(h.demo, 'logs', 'list_storage_content', { content: 'backup', vmid: 220 });
     expect(tableOf(one.text).map((r) => r['size'])).toContain('161 B');
@@ -97,7 +97,7 @@ describe('list_storage_content', () => {
     expect(text).toContain('Hidden: ');
     expect([headlineOf(text), ...linesOf(text, 'Note')]).toMatchInlineSnapshot(`
       [
-        "11 guests have 17 VM disks of 848 GiB in all on local-lvm, according to their configurations. Guests with snapshots: 101, 117. pve3 is offline. This token can't see guest disks on local-lvm.",
+        "11 guests have 17 VM disks of 848 GiB in all on local-lvm, according to their configurations. Guests with snapshots: 101, 117. Couldn't check pve3 (offline), and this token can't see guest disks on local-lvm.",
         "Sizes don't include snapshots, replicas, unused or orphaned disks.",
       ]
     `);

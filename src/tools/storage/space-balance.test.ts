@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { HomeLab } from '../../../test/support/home-lab.ts';
-import { headlineOf, linesOf } from '../../../test/support/read-answer.ts';
+import { linesOf } from '../../../test/support/read-answer.ts';
 import { GIB } from '../../../test/support/small-cluster.ts';
 
 /** Returns the GiB that the answer can't explain within the storage, and those outside it. */
 async function balanceOf(lab: HomeLab, args) {
   const { text } = await lab.ask('list_storage_content', args);
-  const [inside, outside] = [/which leaves (\d+)/, /About (\d+) GiB/].map(
+  const [inside, outside] = [/but not the other (\d+)/, /About (\d+) GiB/].map(
     (pattern) => Number(pattern.exec(text)?.[1]) || undefined,
   );
   expect(linesOf(text, 'Next').some((step) => step.startsWith('get_metrics'))).toBe((inside ?? outside) !== undefined);
@@ -79,7 +79,8 @@ test.each([
 test("a full pool's finding says how much lies outside its storages", async () => {
   const lab = new HomeLab();
   lab.pools[0].alloc = 900 * GIB;
-  expect(headlineOf((await lab.ask('list_storage')).text)).toContain('700 GiB');
+  const { structured } = await lab.ask('list_storage', {}, { form: 'structured' });
+  expect(structured.findings).toContainEqual(expect.objectContaining({ evidence: expect.stringContaining('700 GiB') }));
 });
 
 test.each([

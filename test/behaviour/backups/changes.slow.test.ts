@@ -54,15 +54,15 @@ describe('a removed guest', () => {
 
   test("isn't offered the backup of an earlier guest with its VMID", async () => {
     listBackups();
-    expect((await coverageOf(100)).summary).toContain('best backup');
+    expect((await coverageOf(100)).summary).toContain('backup to restore');
     world.remove(guest);
-    expect((await coverageOf(100)).summary).not.toContain('best backup');
+    expect((await coverageOf(100)).summary).not.toContain('backup to restore');
   });
 
   test("isn't offered an unusable backup", async () => {
     world.tasks = [];
     listBackups(() => [{ ...guest.lastArchive, time: world.now + 9 * DAY }]);
-    expect((await coverageOf(100)).summary).not.toContain('best backup');
+    expect((await coverageOf(100)).summary).not.toContain('backup to restore');
   });
 
   test('has its logged backup named while that storage is away', async () => {

@@ -54,7 +54,7 @@ describe('a slow server', { timeout: 120_000 }, () => {
       ({ summary }) => /The backups of [^.]* can't be confirmed/.exec(summary)[0],
     );
     expect(undecided).toBe(allUndecided);
-    const [fresh, allFresh] = [first, whole].map(({ summary }) => Number(/In all, (\d+) of/.exec(summary)[1]));
+    const [fresh, allFresh] = [first, whole].map(({ summary }) => Number(/^(\d+) of/.exec(summary)[1]));
     expect(fresh + Number(UNREAD.exec(first.summary)[1])).toBe(allFresh);
   });
 

@@ -192,7 +192,7 @@ describe('a backup that is known or likely to be broken', () => {
     const { faults, briefing } = await tell(({ own }) => own.snapshots.splice(2, 2, night(2, failed), night(3, failed)));
     expect(faults).toEqual([isoTime(night(2).time), isoTime(night(3).time)]);
     expect(briefing.findings).toHaveLength(1);
-    expect(briefing.summary).toContain('. 1 warning on backup server');
+    expect(briefing.summary).toContain('On backup server pbs, there is 1 warning.');
   });
 
   test('is critical if it is the last one of a guest whose backups have stopped', async () => {

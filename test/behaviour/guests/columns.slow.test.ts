@@ -155,7 +155,7 @@ describe('limits', () => {
     const rows = pages.flatMap((page) => tableOf(page, page.includes('## disks') ? 'disks' : undefined));
     expect([rows.length, new Set(rows.map((row) => JSON.stringify(row))).size]).toEqual([count, count]);
     expect(rows.filter((row) => row['onboot'] === 'unknown')).toEqual([]);
-    if (!('limit' in args)) expect(linesOf(pages[0] ?? '', 'Note')[0]).toContain('5 of 12 guests read');
+    if (!('limit' in args)) expect(linesOf(pages[0] ?? '', 'Note')[1]).toContain('5 of 12 guests read');
   });
 
   test("after a silent agent, a node's agents are asked one at a time, and each only once", async () => {

@@ -267,7 +267,7 @@ describe('a failed task', () => {
   test('leads with its own error, whatever else is wrong, and has that error once before its log', async () => {
     const { text } = await ask({ guests: { 100: onTank } }, { ...responses, ...degraded('n1') }, 'get_task', { upid }, 'text');
     const [beforeLog = ''] = text.split('## log');
-    expect(headlineOf(text)).toMatch(/QEMU exited with code 1\.$/);
+    expect(headlineOf(text)).toMatch(/QEMU exited with code 1\)\.$/);
     expect(beforeLog.match(/QEMU exited with code 1/g)).toHaveLength(1);
     expect(tableOf(text, 'findings').map((row) => row['id'])).toEqual(['PVE-D03']);
   });
@@ -275,7 +275,7 @@ describe('a failed task', () => {
   test('with an error of any length has a first line of at most 240 characters, which ends as the error does', async () => {
     const long = failedTask('qmstart', `${'a step went wrong: '.repeat(30)}no such device`);
     const summary = String((await ask({}, long.responses, 'get_task', { upid: long.upid })).structured['summary']);
-    expect([summary.length <= 240, summary.endsWith('no such device.')]).toEqual([true, true]);
+    expect([summary.length <= 240, summary.endsWith('no such device).')]).toEqual([true, true]);
   });
 
   test('leads to the timeline only if its log leaves the cause open', async () => {

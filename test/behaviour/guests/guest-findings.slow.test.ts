@@ -285,7 +285,7 @@ describe('the first line', () => {
     const name = { '/nodes/n1/qemu/100/status/current': { status: 'running', name: 'long-name.'.repeat(25) } };
     const { text } = await ask({ guests: { 100: onTank } }, { ...name, ...failedTask('qmmove', 'a long error, '.repeat(40)) });
     expect(headlineOf(text).length).toBeLessThanOrEqual(240);
-    expect(text.split('\n')[1]).toMatch(/^Reason: .*a long error/);
+    expect(headlineOf(text)).toMatch(/failed .*a long error/);
   });
 
   test.each(['running', 'stopped'])('of a guest that is %s names its lock once', async (status) => {

@@ -55,7 +55,7 @@ const STRANDED = /local-lvm:vm-200-disk-0 should still be on (\w+)/;
 describe('a fencing', () => {
   test("leads the guest's answer, with its steps, and leads on to the guest's timeline", async () => {
     const answer = await ask(fenced(), 'get_guest', { vmid: 116 });
-    expect(answer.summary).toMatch(/pve2 was fenced .*links.*quorum.*watchdog.*restarted it on pve1/);
+    expect(answer.summary).toMatch(/pve2 was fenced .*links.*quorum.*watchdog.*restarted the guest on pve1/);
     expect(answer.next[0]).toMatch(/^get_incident_timeline vmid=116/);
   });
 
@@ -78,15 +78,15 @@ describe('a fencing', () => {
     expect(ofFormer.map(({ source }) => source)).toEqual(['journal', 'journal', 'journal', 'ha', 'boot']);
   });
 
-  test.each([1_200, 3 * DAY])('of %i seconds ago is in the first line of get_ha_status', async (ago) => {
-    expect((await ask(fenced(ago), 'get_ha_status')).summary).toMatch(
-      /pve2 was fenced.*watchdog.*116, 200 to pve1.*of 200 should still be on pve2/,
+  test.each([1_200, 3 * DAY])('of %i seconds ago is told by get_ha_status', async (ago) => {
+    expect(saidBy(await ask(fenced(ago), 'get_ha_status'))).toMatch(
+      /pve2 was fenced.*watchdog.*116, 200 to pve1.*of 200 should still be on pve2/s,
     );
   });
 
   test('is only probable without Sys.Syslog', async () => {
     const story: Story = { ...fenced(), role: 'auditor' };
-    expect((await ask(story, 'get_ha_status')).summary).toMatch(/pve2 was probably fenced.*116, 200 to pve1/);
+    expect(saidBy(await ask(story, 'get_ha_status'))).toMatch(/pve2 was probably fenced.*116, 200 to pve1/s);
     expect(STRANDED.exec(saidBy(await ask(story, 'get_guest', { vmid: 200 })))?.[1]).toBe('pve2');
   });
 
@@ -100,7 +100,7 @@ describe('a fencing', () => {
       uptimes: { 116: 1_190 },
       journals: { pve1: recoveries('pve3', 1_200) },
     };
-    expect((await ask(story, 'get_ha_status')).summary).toMatch(/pve3 was (probably )?fenced.*116, 200 to pve1/);
+    expect(saidBy(await ask(story, 'get_ha_status'))).toMatch(/pve3 was (probably )?fenced.*116, 200 to pve1/s);
     const said = saidBy(await ask(story, 'get_guest', { vmid: 200 }));
     expect([STRANDED.exec(said)?.[1], said]).toEqual(['pve3', expect.stringContaining('bring pve3 back')]);
   });
@@ -124,7 +124,7 @@ test.each([{}, { sections: ['migration'] }, { sections: ['tasks'] }])(
   'a guest that HA moved off its local disk is told where that is: %o',
   async (args) => {
     const answer = await ask(fenced(), 'get_guest', { vmid: 200, ...args });
-    expect(answer.summary).toMatch(/should still be on pve2/);
+    expect(saidBy(answer)).toMatch(/should still be on pve2/);
   },
 );
 

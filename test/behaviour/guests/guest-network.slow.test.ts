@@ -71,7 +71,7 @@ describe.each(NETWORK_CALLS)('%s', (tool, args) => {
   });
 
   test('names lost redundancy after the address', async () => {
-    expect(headlineOf((await ask((lab) => useBond(lab, 'eno2 eno8'))).text)).toMatch(/10\.0\.0\.100.*eno8/);
+    expect((await ask((lab) => useBond(lab, 'eno2 eno8'))).text).toMatch(/^.*10\.0\.0\.100.*\n?.*eno8/);
   });
 
   test("says nothing of other topics, other guests' cards or other zones", async () => {

@@ -12,7 +12,7 @@ test.each([
   expect((await ask({ limit: 3 })).summary).not.toMatch(/Time ran out/);
   lab.takes = ({ path, query }) => (slow.test(path) && (query.vmid || tool === 'list_guests') ? 6_000 : 0);
   const { summary, cursor } = await ask();
-  expect(summary.match(/Time ran out/g), summary).toHaveLength(1);
+  expect(summary.match(/Time ran out/gi), summary).toHaveLength(1);
   expect(cursor).toBeDefined();
 });
 

@@ -2,7 +2,7 @@
 
 import { afterAll, expect, test } from 'vitest';
 import { openRecording } from '../../recorded/open-recording.ts';
-import { sublineOf, tableOf } from '../../support/read-answer.ts';
+import { tableOf } from '../../support/read-answer.ts';
 
 const [mill, shed, garage] = [openRecording('mill'), openRecording('shed'), openRecording('garage')];
 const [barn, office] = [openRecording('barn'), openRecording('office-audit')];
@@ -12,10 +12,10 @@ const linesOf = async (tool: string, args: Record<string, unknown>, from = mill)
   (await from.call(tool, args)).text.split('\n');
 
 test.each([
-  ['get_guest', { vmid: 107 }, /No task has stopped it/, /HA state is "ignored"/],
+  ['get_guest', { vmid: 107 }, /no stop command from Proxmox/, /HA state is "ignored"/],
   ['get_guest', { vmid: 108 }, /waits for the LRM on mill3/, /pve-ha-lrm/],
-  ['get_guest', { vmid: 104 }, /backup failed/, /^Its settings were changed 21 min ago by desk1@pve: -net0 \S+tag=3\./],
-  ['get_guest', { vmid: 105 }, /is running/, /migrated 22 min ago by HA with no request/],
+  ['get_guest', { vmid: 104 }, /backup failed/, /^VM 104's settings were changed 21 min ago by desk1@pve \(net0: \S+tag=3\)\./],
+  ['get_guest', { vmid: 105 }, /is running/, /migrated 22 min ago by HA, apparently on its own/],
   ['get_guest', { vmid: 103 }, /The guest itself shows no problems/, /pve-ha-lrm/],
   ['get_guest', { vmid: [100, 107] }, /1 stopped with a problem \(107\)/, /guests/],
   ['get_node_status', { node: 'mill3' }, /pve-ha-lrm/, /ceph-archive/],
@@ -38,7 +38,9 @@ test('a storage that has halted its guest leads', async () => {
 
 test('a healthy guest hears so, and needs no next step', async () => {
   const lines = await linesOf('get_guest', { vmid: 103 }, shed);
-  expect(lines[0]).toBe("pihole (CT 103) on pve is running. No problems found in a quick check, which skips its node's disks.");
+  expect(lines[0]).toBe(
+    "pihole (CT 103) on pve is running. No problems found in a quick check, which skips the node's physical disks.",
+  );
   expect(lines.filter((line) => line.startsWith('Next:'))).toEqual([]);
 });
 
@@ -52,30 +54,29 @@ test.each([
   expect((await linesOf(tool, args))[0]).toMatch(/^Error \(bad-argument\).*Give node/);
 });
 
-test('98 backups without sizes take one row per guest in the text, under their retention', async () => {
+test('98 backups without sizes take one row per guest in the text, with their retention', async () => {
   const { text } = await shed.call('list_storage_content', { storage: 'synology' });
   expect(tableOf(text).map(({ backups }) => backups)).toEqual(Array(14).fill('7'));
-  expect(sublineOf(text)).toContain('keep-last=7');
+  expect(text).toMatch(/^Note: Retention.*keep-last=7/m);
 });
 
-test('a long reason moves to the second line, whole', async () => {
-  const [first, second] = await linesOf('get_guest', { vmid: 107 }, barn);
-  expect(first).toBe('terminal (VM 107) on hv1 is running. Its migration failed 24 min ago.');
-  expect(second).toMatch(/^Reason: can't migrate local disk 'local:iso\/virtio-win.iso'[^…]*eject it \(target hv2\)\./);
+test('a failure and its reason are one sentence', async () => {
+  const [first] = await linesOf('get_guest', { vmid: 107 }, barn);
+  expect(first).toMatch(/Its migration failed 24 min ago \(can't migrate local disk 'local:iso\/virtio-win.*eject it/);
 });
 
 test.each([
   ['get_guest', { vmid: 109 }, /is running\. It has a stale lock/, barn],
-  ['get_guest', { vmid: 109 }, /\nCeph mon\.hv2 is out of quorum\.$/, barn],
+  ['get_guest', { vmid: 109 }, /\nCeph mon\.hv2 is out of quorum, which can affect VM 109\.$/, barn],
   ['get_guest', { vmid: 106 }, /went down without a shutdown.*\n(?!.*without a shutdown)/, barn],
-  ['get_guest', { vmid: 532 }, /It can't start.*\n.*1 more finding/, office],
+  ['get_guest', { vmid: 532 }, /It can't start.*\nBackup job .* is failing\.$/, office],
   ['get_guest', { vmid: 560 }, /is running\. It has no backup.*\nNo other problems/, office],
   ['get_guest', { vmid: 104, sections: ['migration'] }, /can't migrate: HA has frozen it\.\n(?!In the way)/, mill],
   ['get_guest_status', { vmid: 100 }, /7% of its CPUs\.\n.*100% is the host's view/, shed],
   ['get_node_status', { node: 'hv2' }, /in maintenance mode\. .*out of quorum\.\n(?!.*mon\.hv2)/, barn],
   ['get_node_status', { node: 'mill3' }, /pve-ha-lrm is down on mill3\.\n(?!.*LRM)/, mill],
-  ['list_recent_tasks', {}, /^Found 275 tasks from the last \d+ d: .*\n.*443\]\. Showing /, office],
-  ['list_node_disks', { node: 'mill1' }, /^Proxmox VE lists no disks on mill1\./, mill],
+  ['list_recent_tasks', {}, /^Found 275 tasks from the last \d+ d: .*443\]\)\.\n## /, office],
+  ['list_node_disks', { node: 'mill1' }, /^Proxmox VE lists no physical disks on mill1,/, mill],
   ['list_storage_content', { content: 'images' }, /^13 guests have.*\n## /, barn],
 ])('%s %j says each thing once, and takes nothing back', async (tool, args, lines, from) => {
   expect((await linesOf(tool, args, from)).slice(0, 2).join('\n')).toMatch(lines);
@@ -103,4 +104,11 @@ test("a finding of Ceph's that stops writes is never background", async () => {
 
 test('an address proves no working network, so the step to its DNS and firewall stays', async () => {
   expect(await linesOf('get_guest_network', { vmid: 107 }, shed)).toContainEqual(expect.stringMatching(/^Next: .*its DNS/));
+});
+
+test('a fact that has no room in the first lines becomes a note, also among several guests', async () => {
+  const fact = 'Backup job offsite is failing';
+  expect(await linesOf('get_guest', { vmid: 104 })).toContain(`Note: ${fact}.`);
+  const { structured } = await mill.call('get_guest', { vmid: [100, 104] }, { form: 'structured' });
+  expect(JSON.stringify(structured.guests)).toContain(fact);
 });

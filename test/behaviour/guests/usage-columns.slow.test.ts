@@ -68,7 +68,7 @@ test('sort=mem still ranks by share, and also names the guest that uses most', a
   const text = await listed({ sort: 'mem', limit: 1 });
   expect(tableOf(text)).toMatchObject([{ vmid: '100' }]);
   expect(text).toMatch(/^VM 100 on a uses the largest share of its own memory: 100% of 1 GiB\./);
-  expect(text).toContain("VM 101 on a uses the most memory: 8 GiB (the host's figure).");
+  expect(text).toContain('VM 101 on a uses the most memory: 8 GiB, as the host sees it.');
 });
 
 test("counters take Proxmox's names, and say since when they count", async () => {

@@ -40,7 +40,7 @@ describe('node and cluster tools against responses recorded from a real API', ()
 
   test('shows quorum and votes', async () => {
     const { text } = await ask('readonly', 'get_cluster_overview', {});
-    expect(text.split('\n')[1]).toMatch(/Cluster homelab.*: quorate, 2 of 3 nodes online/);
+    expect(text.split('\n')[1]).toMatch(/Cluster homelab.* is quorate, with 2 of 3 nodes online/);
     expect(recordOf(text, 'cluster')).toMatchObject({ quorum: 'yes, 2 of 3 votes present, 2 needed' });
     expect(text).toContain('Problem: pve3 (node-unreachable)');
   });

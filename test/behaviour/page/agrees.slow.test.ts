@@ -50,7 +50,7 @@ test("a node's chart counts every run of a task, and gives each a tick", async (
 
 test('the overview and the saved report count the runs that failed or ended without a result', async () => {
   const { text } = await harness.call('list_recent_tasks', { state: 'problem', since: '14d' });
-  const [, failed, withoutResult] = /(\d+) failed and (\d+) without a result/.exec(text) ?? [];
+  const [, failed, withoutResult] = /(\d+) failed and (\d+) with an unknown status/.exec(text) ?? [];
   const heading = `${failed} failed and ${withoutResult} ended without a result`;
   expect(toText(partNamed(await drawn('', ['Failed tasks']), 'Tasks'))).toContain(heading);
   expect(makeReport(await dataOf({}), { name: '', version: '1' }).html).toContain(heading);
@@ -123,16 +123,16 @@ test("a template's backup isn't called too old", async () => {
   expect(toText(partNamed(await drawn('guest/103', ['Guest', 'Backups']), 'Backups'))).not.toContain('no recent backup');
 });
 
-test('a guest has the same backup to restore on every page, and in the card', async () => {
+test('a guest has the same best copy on every page, and in the card', async () => {
   const answer = await ask({ tool: 'check_backup_coverage', args: { vmid: 101 } });
-  const [, age, place] = /backup is (\d+ h) old, in (\S+ on \w+)/.exec(String(answer['summary'])) ?? [];
+  const [, age, place] = /copy(?: is|,) (\d+ h) old, (?:is )?in (\S+ on \w+)/.exec(String(answer['summary'])) ?? [];
   const views = [
     partNamed(await drawn('guest/101', ['Guest', 'Backups']), 'Backups'),
     lineOf(await drawn('guests'), 101),
     lineOf(await drawn('backups'), 101),
     drawCard(LIVE_PAGE, { card: 'backups', answer }, false),
   ];
-  for (const view of views) expect(toHtml(view)).toContain(`best to restore: ${age} old, in ${place}, not verified`);
+  for (const view of views) expect(toHtml(view)).toContain(`best copy: ${age} old, in ${place}, not verified`);
 });
 
 test('a guest for which no backup was found has that verdict on each day, with the doubt', async () => {

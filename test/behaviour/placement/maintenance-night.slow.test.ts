@@ -340,12 +340,12 @@ describe('the reboot plan', () => {
 
   test('says that a migration would save a guest that has no start at boot', async () => {
     const { summary } = await plan({ guests: { 100: {}, 101: { config: { usb0: 'host=1-2' } } } });
-    expect(summary).toMatch(/101 won't come back\..*100 won't come back unless migrated/s);
+    expect(summary).toMatch(/101 \(g101\) won't come back\..*100 \(g100\) won't come back unless migrated/s);
   });
 
   test('says so too if that takes maintenance mode', async () => {
     const guests = { 100: { ha: 'started', pending: { net0: 'virtio=A,bridge=vmbr7' } } };
-    expect((await plan({ guests, rules: prefersN1 })).summary).toContain("100 won't come back unless migrated");
+    expect((await plan({ guests, rules: prefersN1 })).summary).toContain("100 (g100) won't come back unless migrated");
   });
 
   test('names what a stopped pvestatd leaves unchecked', async () => {
@@ -384,7 +384,7 @@ describe('a migration', () => {
   test("isn't refused for a node where only a restart would fail", async () => {
     const nodes = { n1: {}, n2: {}, n3: { cpus: 4 } };
     expect((await migration({ nodes, guests: { 100: { pending: { cores: 6 } } } })).summary).toContain("couldn't restart on n3");
-    expect((await migration({ nodes, guests: { 100: { config: { cores: 6 } } } })).summary).toContain('Not to n3');
+    expect((await migration({ nodes, guests: { 100: { config: { cores: 6 } } } })).summary).toContain("can't go to n3");
   });
 
   test('that HA would undo says so', async () => {

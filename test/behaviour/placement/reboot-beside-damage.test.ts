@@ -32,7 +32,7 @@ test.each<[string, CephCluster, string]>([
 
 test('setting noout and unsetting it are part of a yes', async () => {
   expect((await plan({}))['summary']).toMatch(
-    /^You can reboot n2\. First run `ceph osd set noout`.*Afterwards run `ceph osd unset noout`/s,
+    /^You can reboot n2\. First run `ceph osd set noout`.*After the reboot, run `ceph osd unset noout`/s,
   );
 });
 

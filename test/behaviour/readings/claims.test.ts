@@ -77,7 +77,7 @@ describe('a running clone with the same address', () => {
   });
 
   test('is said to be skipped in a large one', async () => {
-    expect(openingOf((await labWithClone(29).ask('get_guest', { vmid: 100 })).text)).toContain('duplicate addresses');
+    expect(openingOf((await labWithClone(29).ask('get_guest', { vmid: 100 })).text)).toContain('duplicate IP addresses');
   });
 
   test.each([
@@ -101,7 +101,7 @@ describe('a running clone with the same address', () => {
     const lab = Object.assign(labWithClone(), { isLost: ({ path }) => path.includes('/101/') });
     const { text, ms } = await lab.ask('get_guest', { vmid: 100 });
     expect(ms).toBeLessThan(2_000);
-    expect(openingOf(text)).toContain('duplicate addresses');
+    expect(openingOf(text)).toContain('duplicate IP addresses');
     expect([linesOf(text, 'Problem'), linesOf(text, 'Coverage')]).toEqual([[], [expect.stringContaining('other guests')]]);
   });
 });

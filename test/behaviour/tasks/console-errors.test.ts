@@ -25,7 +25,7 @@ test.each([
 
 test('a list quotes the error, and keeps the state', async () => {
   const { text, viewData } = await labWithConsoleError().ask('list_recent_tasks');
-  expect(text.split('\n')[1]).toContain(ERROR);
+  expect(text.split('\n')[0]).toContain(ERROR.replace(/\.$/, ''));
   expect(viewData.tasks.state).toEqual(['closed']);
 });
 

@@ -63,7 +63,10 @@ describe.each<[string, Partial<TaskQuery>]>([
 
 test.each([
   ['OK', /^Found no failed tasks since \S+, but older tasks of this period/],
-  ['unexpected status', /^Found no failed tasks since \S+, but 1 ended without a result .*, and older tasks of this period/],
+  [
+    'unexpected status',
+    /^Found no failed tasks since \S+, but 1 ended with an unknown status .*, and older tasks of this period/,
+  ],
 ])('the first line says that tasks were dropped, after one that ended with "%s"', async (status, wanted) => {
   const call = nodeWith([row('qmstart', 101, 50, status), ...consoles(800, 100)]);
   const { headline } = await listRecentTasks.prepare({ state: 'failed', since: '7d' }).run(call, FIRST_PAGE);

@@ -26,11 +26,11 @@ describe('list_recent_tasks and get_task', () => {
   test('the headline describes the state as an administrator would', async () => {
     const about = async (state: string) => (await h.call('list_recent_tasks', { state })).text.split('\n')[0];
     expect(await about('failed')).toMatch(
-      /^\d+ tasks failed in the last [\d.]+ d on the nodes that responded\. The latest to fail /,
+      /^\d+ tasks failed in the last [\d.]+ d\. The latest to fail .*Couldn't check pve3 \(offline\)/,
     );
-    expect(await about('warning')).toMatch(/^\d+ tasks? had warnings in the last [\d.]+ d on the nodes that responded\./);
+    expect(await about('warning')).toMatch(/^\d+ tasks? had warnings in the last [\d.]+ d\./);
     expect(await about('problem')).toMatch(
-      /^\d+ tasks had problems in the last [\d.]+ d on the nodes that responded: \d+ failed and \d+ without a result\./,
+      /^\d+ tasks had problems in the last [\d.]+ d: \d+ failed and \d+ with an unknown status\./,
     );
   });
 

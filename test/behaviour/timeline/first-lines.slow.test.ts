@@ -4,20 +4,29 @@ import { linesOfRecorded } from '../../support/recorded-lines.ts';
 test.each([
   [
     'barn',
-    'Node hv3 was fenced at 09:11Z, after it lost corosync links and quorum, and its watchdog expired. HA moved 101, 102, 105 to hv2.',
+    'Node hv3 was fenced at 09:11Z, after it lost corosync links and quorum, and its watchdog expired. HA moved 101, 102, 105 to hv2. The journal has nothing before 08:57Z.',
   ],
-  ['barn-healthy', 'Node hv3 booted at 08:41Z (3 boots in all). Nothing else stands out since 08:57Z, when the journal begins.'],
-  ['mill-healthy', 'No errors found since 05:12Z, when the journal begins. mill2 logged a warning about ceph-crash at 05:17Z.'],
-  ['office-admin', 'Replication failed for guest 502 (erp-db) at 18:47Z.'],
-  ['office-audit', "Replication failed for guest 502 (erp-db) at 18:47Z. The journal wasn't read."],
+  [
+    'barn-healthy',
+    'Node hv3 booted at 08:41Z (3 boots in all). Nothing else stands out since 08:57Z (the journal has nothing before that).',
+  ],
+  [
+    'mill-healthy',
+    'No errors found since 05:12Z (the journal has nothing before that). mill2 logged a warning about ceph-crash at 05:17Z.',
+  ],
+  [
+    'office-admin',
+    expect.stringMatching(/^Replication failed for guest 502 \(erp-db\) at 18:47Z: No common base snapshot.*\)\.$/),
+  ],
+  ['office-audit', expect.stringMatching(/^Replication failed .*: No common base snapshot.* Couldn't read the journal\.$/)],
 ] as const)('the timeline of the %s', async (role, expected) => {
-  expect((await linesOfRecorded(role, 'get_incident_timeline'))[0]).toBe(expected);
+  expect((await linesOfRecorded(role, 'get_incident_timeline'))[0]).toEqual(expected);
 });
 
 test("a daemon's crash leads, and an error has one row however often it is summed up", async () => {
   const [headline, subline, ...rows] = await linesOfRecorded('mill', 'get_incident_timeline');
-  expect(headline).toBe('Service ceph-osd@4 crashed on mill3 at 05:26Z.');
-  expect(subline).toMatch(/LRM on mill3 stopped.* The journal begins at 05:12Z/);
+  expect(headline).toBe('Service ceph-osd@4 crashed on mill3 at 05:26Z. The journal has nothing before 05:12Z.');
+  expect(subline).toMatch(/LRM on mill3 stopped/);
   const count = (words: string) => rows.filter((row) => row.includes(words)).length;
   expect(['Caught signal', 'had a read error', 'scrub errors', 'job errors'].map(count)).toEqual([1, 1, 1, 0]);
 });
@@ -40,5 +49,5 @@ test("a journal's first line says whether its lines report trouble", async () =>
 
 test('a gap in the history leaves room for the verdict', async () => {
   const [headline] = await linesOfRecorded('barn', 'get_metrics', { vmid: 101, timeframe: 'hour' });
-  expect(headline).toMatch(/^Measurements are missing for 2 min\. No peak or change stands out\./);
+  expect(headline).toMatch(/^No peak or change stands out .* have a gap of 2 min\.$/);
 });

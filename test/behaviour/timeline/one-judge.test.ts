@@ -39,5 +39,5 @@ test("severity=error keeps a kill at a container's limit, and a failing disk sti
     ['error', 101],
     ['error', undefined],
   ]);
-  expect(structured.summary).toMatch(/^pve1 logged disk errors.*2 errors, 0 warnings/s);
+  expect(structured.summary).toMatch(/^pve1 logged disk errors.*Found 2 errors in/s);
 });

@@ -150,7 +150,7 @@ describe.each<[seed: number, role: DemoRole]>([
 
   test('all tools agree on the tasks that failed in the last 24 hours', async () => {
     const overview = await ask('get_cluster_overview');
-    const counted = /(\d+) failed tasks? in the last 24 h/.exec(overview.summary)?.[1];
+    const counted = /(\d+) tasks? failed in the last 24 h/.exec([overview.summary, ...(overview.notes ?? [])].join())?.[1];
     // The overview omits the count unless the token can see all users' tasks.
     if (counted === undefined) return expect(role).not.toMatch(/full|auditor/);
     const listed = await ask('list_recent_tasks', { state: 'failed', since: '24h', limit: 500 });

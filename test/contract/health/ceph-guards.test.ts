@@ -60,7 +60,7 @@ describe('a pool that takes no writes', () => {
 
   test('is named in the reboot plan of a node that uses it', async () => {
     const { answer } = await askCeph(QUOTA, 'get_node_status', { node: 'n1', sections: ['reboot'] });
-    expect(answer['summary']).toMatch(/Storage archive .*takes no writes/);
+    expect(answer['notes']).toContainEqual(expect.stringMatching(/^Storage archive .*takes no writes/));
   });
 });
 

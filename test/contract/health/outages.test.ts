@@ -18,8 +18,8 @@ const INACTIVE = {
 };
 
 test.each([
-  ['a pause', PAUSED, 100, /storage, vm, is unwritable.*pause/],
-  ['inactive PGs', INACTIVE, 100, /storage, vm, is impaired.*Ceph pool vm/],
+  ['a pause', PAUSED, 100, /storage, vm, takes no writes\. A flag stops Ceph's I\/O/],
+  ['inactive PGs', INACTIVE, 100, /storage, vm, fails some writes.*Ceph pool vm/],
   ["another pool's inactive PGs", INACTIVE, 101, /no such snapshot/],
 ])("with %s, a guest's first line puts its stopped writes before its past", async (_, cluster, vmid, expected) => {
   const starttime = Math.floor(Date.now() / 1000) - 600;

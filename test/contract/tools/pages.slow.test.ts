@@ -14,12 +14,18 @@ beforeAll(async () => {
 });
 afterAll(() => harness.close());
 
-const Shown = /^(.*?(?:\n.*?)??)\.? Showing (\d+) of (?:the )?(\d+) [\w ]+(?:, starting at row (\d+))?\.(?:\n|$)/;
+const Shown = /^Note: Showing (\d+) of (?:the )?(\d+) [\w ]+(?:, starting at row (\d+))?\.$/m;
 
-/** Parses a page's first two lines into the total, the number of rows shown and the position of the first row. */
+/** Parses a page into its first line, the total, the number of rows shown and the position of the first row. */
 function pageOf(text: string): { what: string; shown: number; of: number; from: number } {
-  const [, what = '', shown, of, from = 1] = Shown.exec(text) ?? [];
-  return { what, shown: Number(shown), of: Number(of), from: Number(from) };
+  const [, shown, of, from = 1] = Shown.exec(text) ?? [];
+  // A failed task's reason comes from its log, which only the page that lists the task reads.
+  return {
+    what: text.split('\n', 1)[0].replace(/(?<= ago)(?::| \().*/, ''),
+    shown: Number(shown),
+    of: Number(of),
+    from: Number(from),
+  };
 }
 
 it('every page of a list has the same total and starts after the previous one', async () => {
@@ -34,8 +40,7 @@ it('every page of a list has the same total and starts after the previous one', 
       const second = await harness.call(name, { ...args, limit: 1, cursor });
       const [one, two] = [pageOf(first.text), pageOf(second.text)];
       // The headline must be the same on every page, unless it says that its counts are per page.
-      const dropsSubline = one.what.startsWith(`${two.what}.\n`);
-      const same = two.what === one.what || dropsSubline || /^On this page: | further /.test(two.what);
+      const same = two.what === one.what || /^On this page: | further /.test(two.what);
       if (!same || two.of !== one.of || one.shown !== 2 || two.from !== 3)
         wrong.push([name, JSON.stringify(args), ...[first, second].map(({ text }) => text.split('\n', 2).join(' '))].join('\n'));
 

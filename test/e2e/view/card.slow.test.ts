@@ -44,7 +44,7 @@ describe('in a host without optional features, a card', { timeout: PATIENCE_MS }
     [
       'check_backup_coverage',
       {},
-      /^14 of 32 guests have a fresh backup, 3 of them with volumes left out; 5 can't be confirmed\.$/,
+      /^14 of 32 guests have a fresh backup, 3 of them lacking a disk or mount point; 5 can't be confirmed\.$/,
     ],
     ['get_guest', WEB, /^web-01 \(VM 100\) on pve1 is running/],
     ['get_incident_timeline', { since: '7d' }, /\. \d+ incidents in all\.$/],
@@ -59,7 +59,7 @@ describe('in a host without optional features, a card', { timeout: PATIENCE_MS }
   test('counts the findings that the overview counted, folds no critical one, and names what it did not see', async () => {
     const { card, subline } = await show('get_cluster_overview');
     const [critical, warnings, ...others] = await textsOf(card, '.counts b');
-    expect(subline).toContain(`${critical} critical, ${warnings} warnings`);
+    expect(subline).toContain(`${critical} critical problems and ${warnings} warnings`);
     expect(others).toEqual([]);
     expect(await card.textContent('.unread summary')).toContain('node pve3');
     expect(await card.locator('.problems li.critical:visible').count()).toBe(Number(critical));

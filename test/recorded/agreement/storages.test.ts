@@ -64,5 +64,5 @@ test("a Ceph pool at its quota leads the page's storages, and is unwritable for 
   expect(formatBytes(Number(vmpool?.['free_bytes']))).toBe('254.8 MiB');
   const page = storagePart({ cluster: 'barn', card: false, live: false }, { Capacity: reply }, createAlarmLookup(undefined));
   expect(toText(page)).toContain('archive is unwritable');
-  expect((await recording.call('get_guest', { vmid: 110 })).text).toContain('Its storage, archive, is unwritable');
+  expect((await recording.call('get_guest', { vmid: 110 })).text).toContain('Its storage, archive, takes no writes');
 });
