@@ -123,7 +123,8 @@ export function hiddenClauses(hidden: readonly Hidden[], { filtersBy = [] }: Pic
   if (names.length === 0) return [];
   if (hidden.some(({ isTotal: hasNoPermissions }) => hasNoPermissions))
     return [`this token has no permissions, so it can't see ${inSentence(names, 'or', MAX_DATA_NAMES)}`];
-  return [`this token can't see ${partlyHidden.length === 0 ? '' : 'all '}${inSentence(names, 'or', MAX_DATA_NAMES)}`];
+  const named = names.length > MAX_DATA_NAMES ? [...names.slice(0, MAX_DATA_NAMES), 'other data'] : names;
+  return [`this token can't see ${partlyHidden.length === 0 ? '' : 'all '}${inSentence(named, 'or')}`];
 }
 
 /** Better names for the text. The original names must stay, because saved reports and programs rely on them. */

@@ -83,6 +83,19 @@ describe.runIf(hasLoopbackRange)('given one node', () => {
     expect(await offer()).toMatchObject(savedWith(0, 2));
   });
 
+  test('nor does the name in one that two other nodes share', async () => {
+    demo.world.nodes[2].ip = '127.0.0.9';
+    Object.assign(demo.nodes[2].listed, { fingerprint: demo.nodes[1].fingerprint, subject: '/CN=127.0.0.2' });
+    expect(await offer()).toMatchObject({ ...savedWith(0, 1), warnings: [expect.stringContaining('pve3')] });
+  });
+
+  test('it offers nothing at an address with a path', async () => {
+    expect(await offer({ PROXMOX_URL: `${demo.url}/pve` })).toMatchObject({
+      questions: [],
+      warnings: [expect.stringContaining('proxy')],
+    });
+  });
+
   test("it goes by a node's custom certificate, if it has one", async () => {
     const { certificates } = demo.world.areas.maintenance.node('pve2');
     certificates.push({ ...demo.nodes[1].listed, filename: 'pveproxy-ssl.pem', fingerprint: demo.nodes[1].fingerprint });
@@ -99,9 +112,14 @@ describe.runIf(hasLoopbackRange)('given one node', () => {
     expect(await offer()).toMatchObject(savedWith(0, 1, 2));
   });
 
-  test('it offers nothing behind a proxy, and leaves a step', async () => {
+  test('it offers nothing behind a proxy, and says why', async () => {
     demo.nodes[0].listed.fingerprint = OTHER_PIN;
-    expect(await offer()).toMatchObject({ ...savedWith(0), questions: [], stepsLeft: [expect.any(String)] });
+    expect(await offer()).toMatchObject({
+      ...savedWith(0),
+      questions: [],
+      stepsLeft: [expect.any(String)],
+      warnings: [expect.stringContaining('proxy')],
+    });
   });
 
   test('with a CA, it adds no pin, and only nodes that the CA vouches for', async () => {

@@ -56,7 +56,7 @@ export async function offerOtherNodes(
   const { others = [], whyNotAll } = await findOtherNodes(connection, url);
   if (whyNotAll !== undefined) ui.warn(whyNotAll);
   if (others.length === 0) {
-    const step = 'Unless the address is a load balancer\'s, add one or two nodes: run setup again, and choose "Change the URL".';
+    const step = 'Unless a proxy balances the load, add one or two nodes: run setup again, and choose "Change the URL".';
     return { ...connected, stepsLeft: [...stepsLeft, step] };
   }
   const lines = alignColumns(others.map((other) => [other.node, other.url]));
@@ -84,41 +84,47 @@ async function findOtherNodes(connection: ConnectionSettings, knownUrl: string):
   return withSession(pve, connection, async (session) => {
     const call = createCall(session, { budgetMs: timeoutMs });
     const { data: status } = await attempt({}, () => readClusterStatus(call));
-    const members = status?.members ?? [];
-    const local = members.find((member) => member.local);
+    const allMembers = status?.members ?? [];
+    const local = allMembers.find((member) => member.local);
     const [certificate, { leaf }] = await Promise.all([local && readWebCertificate(call, local.node), inspectTls(knownUrl, tls)]);
     if (certificate === undefined || leaf === undefined) return { whyNotAll: "Couldn't read the nodes and their certificates." };
     if (leaf.fingerprint !== certificate.fingerprint) return { whyNotAll: BEHIND_PROXY };
 
-    const onlineFirst = members.filter((member) => member !== local).sort((a, b) => Number(b.online) - Number(a.online));
-    const candidates = onlineFirst.slice(0, MAX_OTHER_NODES);
-    const known = { port: port || '443', fingerprint: leaf.fingerprint };
-    const reached = await Promise.all(candidates.map((member) => (member.online ? reachNode(call, member, known, tls) : [])));
-    const others = reached.flat().filter(({ url }, index, all) => all.findIndex((other) => other.url === url) === index);
-    const leftOut = candidates.map(({ node }) => node).filter((node) => !others.some((other) => other.node === node));
-    const whyNotAll = `This machine can't reach and verify ${inSentence(leftOut, 'or')}.`;
-    return { others, ...(leftOut.length > 0 && { whyNotAll }) };
+    const members = allMembers.filter((member) => member !== local && member.online).slice(0, MAX_OTHER_NODES);
+    const certificates = await Promise.all(members.map(({ node }) => readWebCertificate(call, node)));
+    const reached = await Promise.all(
+      members.map((member, index) => {
+        const { fingerprint, subject } = certificates[index] ?? {};
+        // The name in a certificate that several nodes share is only one node's, or a wildcard.
+        const isShared = [certificate, ...certificates].filter((other) => other?.fingerprint === fingerprint).length > 1;
+        const name = isShared || subject?.includes('*') ? undefined : subject;
+        return fingerprint === undefined ? [] : reachNode({ ...member, name, fingerprint }, port || '443', tls);
+      }),
+    );
+    const others = reached.flat();
+    const offline = allMembers.filter(({ online }) => !online).map(({ node }) => `${node} (offline)`);
+    const unverified = members.filter(({ node }) => !others.some((other) => other.node === node)).map(({ node }) => node);
+    const leftOut = [...unverified, ...offline];
+    return {
+      others,
+      ...(leftOut.length > 0 && { whyNotAll: `Couldn't reach and verify ${inSentence(leftOut, 'or', MAX_OTHER_NODES)}.` }),
+    };
   });
+}
+
+interface Candidate extends Pick<Member, 'node' | 'ip'> {
+  /** The name in its certificate. */
+  readonly name: string | undefined;
+  readonly fingerprint: string;
 }
 
 /**
  * Tries the node's IP address, and the name in its certificate, which a public authority's certificate needs. Returns the
  * first at which the node presents its own certificate, if the settings would trust that.
- *
- * @param known of the node that is connected already
  */
-async function reachNode(
-  call: Call,
-  { node, ip }: Member,
-  known: { readonly port: string; readonly fingerprint: string },
-  tls: TlsSettings,
-): Promise<OtherNode[]> {
-  const { fingerprint, subject } = (await readWebCertificate(call, node)) ?? {};
-  if (fingerprint === undefined) return [];
-  // The name in a certificate that several nodes share is another node's, or a wildcard.
-  const name = fingerprint === known.fingerprint || subject?.includes('*') ? undefined : subject;
+async function reachNode({ node, ip, name, fingerprint }: Candidate, port: string, tls: TlsSettings): Promise<OtherNode[]> {
   const hosts = [ip !== undefined && isIPv6(ip) ? `[${ip}]` : ip, name].filter((host) => host !== undefined);
-  for (const url of hosts.flatMap((host) => parseBaseUrl(`https://${host}:${known.port}`).value ?? [])) {
+  for (const url of hosts.flatMap((host) => parseBaseUrl(`https://${host}:${port}`).value ?? [])) {
     const { state, leaf } = await inspectTls(url, withPins(tls, [{ fingerprint }]));
     const isTrusted = state === 'pinned' || state === 'verified';
     if (isTrusted && leaf?.fingerprint === fingerprint) return [{ node, url, fingerprint }];

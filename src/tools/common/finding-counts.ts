@@ -9,7 +9,7 @@ import { said } from './first-lines.ts';
 export function describeFindingCounts(
   groups: readonly Pick<FindingGroup, 'severity'>[],
   acceptedCount = 0,
-  scope = 'In all',
+  scope?: string,
 ): string | undefined {
   const [critical = 0, warnings = 0, info = 0] = SEVERITIES.map(
     (level) => groups.filter(({ severity }) => severity === level).length,
@@ -22,5 +22,6 @@ export function describeFindingCounts(
   ]);
   if (counts.length === 0) return undefined;
   const verb = counts[0]?.startsWith('1 ') ? 'is' : 'are';
-  return `${scope}, there ${verb} ${inSentence(counts)}`;
+  const lead = scope ?? (critical + warnings === 0 ? 'For information' : 'In all');
+  return `${lead}, there ${verb} ${inSentence(counts)}`;
 }

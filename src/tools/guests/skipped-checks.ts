@@ -56,7 +56,7 @@ export function nameUncheckedDisks({ subject, dependencies, run, checkGaps }: Su
   const liesOnDisks = subject.directDependencies.withAllPools === true || localDiskStorages({ subject, dependencies }).length > 0;
   const hasRun = run.some(({ id }) => id === CHECK.diskFailing);
   const isPartial = checkGaps.some(({ check, skippedName }) => check.id === CHECK.diskFailing && skippedName !== undefined);
-  return liesOnDisks && (!hasRun || isPartial) ? ["the node's physical disks"] : [];
+  return liesOnDisks && (!hasRun || isPartial) ? ['physical disks'] : [];
 }
 
 function nameSkippedFacts(labels: FactLabels, examination: SubjectExamination | undefined): readonly string[] {

@@ -102,7 +102,7 @@ describe.each(['check_health', 'get_guest'])('%s', (tool) => {
     lab.storages.push(HDD);
     lab.responses['/nodes/{node}/storage/{storage}/content'] = [{ volid: 'local:iso/a.iso', content: 'iso', size: GIB }];
     const headline = headlineOf((await lab.ask(tool, { vmid: 100 })).text);
-    expect([/No problems found/.test(headline), headline.includes("node's physical disks")]).toEqual([true, isSaid]);
+    expect([/No problems found/.test(headline), headline.includes('physical disks')]).toEqual([true, isSaid]);
   });
 });
 

@@ -38,9 +38,7 @@ test('a storage that has halted its guest leads', async () => {
 
 test('a healthy guest hears so, and needs no next step', async () => {
   const lines = await linesOf('get_guest', { vmid: 103 }, shed);
-  expect(lines[0]).toBe(
-    "pihole (CT 103) on pve is running. No problems found in a quick check, which skips the node's physical disks.",
-  );
+  expect(lines[0]).toBe('pihole (CT 103) on pve is running. No problems found in a quick check, which skips physical disks.');
   expect(lines.filter((line) => line.startsWith('Next:'))).toEqual([]);
 });
 
@@ -111,4 +109,12 @@ test('a fact that has no room in the first lines becomes a note, also among seve
   expect(await linesOf('get_guest', { vmid: 104 })).toContain(`Note: ${fact}.`);
   const { structured } = await mill.call('get_guest', { vmid: [100, 104] }, { form: 'structured' });
   expect(JSON.stringify(structured.guests)).toContain(fact);
+});
+
+test.each([
+  [500, /root file system of hv01/, office],
+  [103, /Ceph has found damaged data/, mill],
+])('the all-clear about guest %i is followed by what is wrong beneath it', async (vmid, fault, from) => {
+  const lines = (await linesOf('get_guest', { vmid }, from)).slice(0, 2);
+  expect(lines).toEqual([expect.stringContaining('itself shows no problems'), expect.stringMatching(fault)]);
 });

@@ -28,9 +28,9 @@ describe('list_recent_tasks and get_task', () => {
     expect(await about('failed')).toMatch(
       /^\d+ tasks failed in the last [\d.]+ d\. The latest to fail .*Couldn't check pve3 \(offline\)/,
     );
-    expect(await about('warning')).toMatch(/^\d+ tasks? had warnings in the last [\d.]+ d\./);
+    expect(await about('warning')).toMatch(/^\d+ tasks? had warnings in the last [\d.]+ d\..*Couldn't check pve3/);
     expect(await about('problem')).toMatch(
-      /^\d+ tasks had problems in the last [\d.]+ d: \d+ failed and \d+ with an unknown status\./,
+      /^\d+ tasks had problems in the last [\d.]+ d: \d+ failed and \d+ with an unknown status\..*Couldn't check pve3/,
     );
   });
 
