@@ -78,10 +78,10 @@ export function affectsWholePlace({ where, kind, about }: ReadProblem): boolean 
   return field !== undefined && kind === 'unreachable';
 }
 
-/** Names the kinds of data, and their places if these are all of one type: `disks and services on pve1`. */
+/** Names the kinds of data, and their places if these are all of one type: `disks or services on pve1`. */
 function describeUnreadData(problems: readonly ReadProblem[]): string {
   if (problems.length === 0) return '';
-  const data = inSentence(unique(problems.flatMap(({ about = ['some data'] }) => about.map(clearerName))), 'and', MAX_DATA_NAMES);
+  const data = inSentence(unique(problems.flatMap(({ about = ['some data'] }) => about.map(clearerName))), 'or', MAX_DATA_NAMES);
   const [field, ...others] = unique(problems.map(({ where }) => narrowestField(where)));
   if (field === undefined || others.length > 0) return data;
   const places = inSentence(describePlaces(problems));
@@ -117,7 +117,7 @@ export function namesOrCount(names: readonly string[], noun: string): string {
 export function hiddenClauses(hidden: readonly Hidden[], { filtersBy = [] }: Pick<Product, 'filtersBy'>): readonly string[] {
   const isFiltered = ({ privilege }: Hidden): boolean => filtersBy.includes(privilege);
   const [partlyHidden, whollyHidden] = [hidden.filter(isFiltered), hidden.filter((needs) => !isFiltered(needs))];
-  const all = unique([...partlyHidden, ...whollyHidden].map(({ what }) => what));
+  const all = unique([...partlyHidden, ...whollyHidden].map(({ what }) => clearerName(what)));
   // Two privileges can hide the same data, as `backups` and as `backups on nas`. Keep only the more specific name.
   const names = all.filter((name) => !all.some((other) => other.startsWith(`${name} on `)));
   if (names.length === 0) return [];
@@ -134,6 +134,7 @@ const CLEARER_NAMES: ReadonlyMap<string, string> = new Map([
   ['backups of deleted guests', 'backups of removed guests'],
   [USAGE_HISTORY, 'the graphs'],
   ['the status', 'the live status'],
+  ['settings that it inherits', 'inherited settings'],
   ['disks on storages', 'disk images'],
   ['whether logged backups still exist', 'whether logged backups still exist or verify'],
 ]);

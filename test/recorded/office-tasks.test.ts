@@ -20,7 +20,7 @@ test('an update that fails at a random time each night is one row, and a migrati
     { node: 'hv01', times: 41, why: expect.stringMatching(/ceph-quincy.* 401 /) },
   ]);
   expect(tasks.find(({ type }) => type === 'qmigrate')?.['why']).toMatch(
-    /^can't migrate local disk .*cdrom image; .*eject it \(target hv02\)$/,
+    /^can't migrate local disk .*cdrom image; .*eject it; target hv02$/,
   );
 });
 

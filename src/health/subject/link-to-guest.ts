@@ -33,7 +33,7 @@ export function linkToGuest(result: CheckFinding, subject: Subject): string | un
   const { mediaStorages = [] } = directDependencies;
   if (link !== DISKS || mediaStorages.length === 0) return link;
   // A finding about a pool or a disk doesn't say which of the guest's storages lie on it.
-  if (on.storage === undefined) return 'the storage of its disks, CD image or snippet';
+  if (on.storage === undefined) return 'a storage that it uses';
   return mediaStorages.includes(on.storage) ? 'the storage of its CD image or snippet' : link;
 }
 

@@ -31,18 +31,18 @@ export function haOutlookOf(review: HaReview): HaOutlook {
   const strayVmids = findStrayGuests(review).map(({ guest }) => guest.vmid);
   const quorumLosses = clustersWithoutNode.filter(({ quorum }) => quorum === 'lost');
   const cephStalls = clustersWithoutNode.filter(({ ceph }) => ceph?.isCertain === true);
-  const strayVerb = strayVmids.length === 1 ? 'is' : 'are';
+  const strayText = strayVmids.length === 1 ? "isn't on its" : "aren't on their";
   const outcomes = OUTCOME_PHRASES.flatMap(([outcome, phrase]) => {
     const vmids = byOutcome.get(outcome)?.map(({ guest }) => guest.vmid);
-    return vmids === undefined ? [] : [phrase(shortList(vmids))];
+    return vmids === undefined ? [] : [phrase(`${vmids.length === 1 ? 'guest' : 'guests'} ${shortList(vmids)}`)];
   });
   const clauses = [
     ...failureClause(quorumLosses, 'quorum is lost and HA recovers nothing'),
     ...failureClause(cephStalls, 'Ceph stops'),
     // After "HA recovers nothing", "502 would start" alone would be a contradiction.
-    ...outcomes.map((clause, index) => (index === 0 && quorumLosses.length > 0 ? `even with quorum, ${clause}` : clause)),
+    ...(quorumLosses.length > 0 && outcomes.length > 0 ? [`even with quorum, ${outcomes.join(', and ')}`] : outcomes),
     ...failureClause(findMemoryShortages(review), 'memory is short for its HA guests'),
-    ...(strayVmids.length === 0 ? [] : [`${shortList(strayVmids)} ${strayVerb} off the preferred node`]),
+    ...(strayVmids.length === 0 ? [] : [`${shortList(strayVmids)} ${strayText} preferred node`]),
   ];
   // Quorum is left out here, because the headline says what its loss means for all guests.
   const hindrances = recoveries.flatMap(({ guest, obstacles }) => {

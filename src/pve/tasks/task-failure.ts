@@ -258,7 +258,7 @@ export function describeTaskCause(log: TaskLog, task: Ending, guests: readonly G
   const details = listFailureDetails(log, task, guests).filter(Boolean).join('; ');
   const [targetNode] = log.lines.flatMap(({ text }) => migrationTarget(text) ?? []);
   if (details === '') return targetNode && `target ${targetNode}`;
-  return shortenError(targetNode === undefined ? details : `${details} (target ${targetNode})`, MAX_STATUS_CHARS);
+  return shortenError(targetNode === undefined ? details : `${details}; target ${targetNode}`, MAX_STATUS_CHARS);
 }
 
 /** Lists the clauses that describe a failure. A clause that doesn't apply is undefined. */

@@ -237,9 +237,7 @@ describe('get_guest', () => {
     expect(text).toMatch(/^Problem: storage pbs-offsite/m);
     expect(text).toMatch(/^Not checked\b.*other nodes' local storages/m);
     const thorough = await older.call('get_guest', { vmid: 102, sections: ['backups'] });
-    expect(headlineOf(thorough.text)).toMatch(
-      /No backup was found on the \d storages checked, but 2 storages that couldn't be read may hold one/,
-    );
+    expect(headlineOf(thorough.text)).toMatch(/No backup was found on the \d storages checked, but not all storages were read/);
     expect(thorough.text).toContain('local (pve2)');
     const scoped = await openHarness({ demo: older.demo, role: 'scoped' });
     try {

@@ -34,7 +34,7 @@ describe('list_snapshots', () => {
 
   test('lists all snapshots, oldest first, with one request per guest, if no guest is given', async () => {
     const { text, stats } = await h.call('list_snapshots');
-    expect(text).toMatch(/^\d+ of \d+ guests have \d+ snapshots, the oldest 610 d old, with 2 unfinished/);
+    expect(text).toMatch(/^Found \d+ snapshots, the oldest 610 d old, with 2 unfinished.* on \d+ of \d+ guests/);
     expect(text).toContain('pve3 (node-unreachable)');
     const rows = tableOf(text);
     const made = [...worldOf(h.demo).guests.values()].filter((g) => g.node !== 'pve3').flatMap((g) => g.detail.snapshots);

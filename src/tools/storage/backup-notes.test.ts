@@ -35,7 +35,7 @@ test('many backups are summed by guest, largest first', () => {
   expect(backupsByGuestNote([...backups(100, 2, 1), ...backups(101, 2, 1)])).toEqual([]);
   expect(backupsByGuestNote([...backups(100, 30, 2 ** 20), ...backups(101, 2, 2 ** 30)])).toMatchInlineSnapshot(`
     [
-      "Backups by guest: 101 has 2 (2 GiB), 100 has 30 (30 MiB).",
+      "Number of backups: guest 101 has 2 (2 GiB), guest 100 has 30 (30 MiB).",
     ]
   `);
 });
@@ -43,7 +43,7 @@ test('many backups are summed by guest, largest first', () => {
 test('guests with as many backups, of unknown size, are counted together', () => {
   const vmids = [100, 101, 102, 103, 103].flatMap((vmid) => Array.from({ length: 7 }, () => vmid));
   const volumes = parseVolumes(vmids.map((vmid, at) => ({ volid: `nas:${at}`, content: 'backup', vmid })));
-  expect(backupsByGuestNote(volumes)).toEqual(['Backups by guest: 103 has 14, 3 guests have 7 each.']);
+  expect(backupsByGuestNote(volumes)).toEqual(['Number of backups: guest 103 has 14, 3 guests have 7 each.']);
 });
 
 test('counts the guests that are left out, and not their groups', () => {

@@ -97,7 +97,7 @@ describe('list_storage_content', () => {
     expect(text).toContain('Hidden: ');
     expect([headlineOf(text), ...linesOf(text, 'Note')]).toMatchInlineSnapshot(`
       [
-        "11 guests have 17 VM disks of 848 GiB in all on local-lvm, according to their configurations. Guests with snapshots: 101, 117. Couldn't check pve3 (offline), and this token can't see guest disks on local-lvm.",
+        "11 guests have 17 VM disks on local-lvm (848 GiB in all), according to their configurations. Guests with snapshots: 101, 117. Couldn't check pve3 (offline), and this token can't see guest disks on local-lvm.",
         "Sizes don't include snapshots, replicas, unused or orphaned disks.",
       ]
     `);

@@ -6,7 +6,7 @@ import { GIB } from '../../../test/support/small-cluster.ts';
 /** Returns the GiB that the answer can't explain within the storage, and those outside it. */
 async function balanceOf(lab: HomeLab, args) {
   const { text } = await lab.ask('list_storage_content', args);
-  const [inside, outside] = [/but not the other (\d+)/, /About (\d+) GiB/].map(
+  const [inside, outside] = [/so (\d+)\S* GiB is unexplained/, /About (\d+) GiB/].map(
     (pattern) => Number(pattern.exec(text)?.[1]) || undefined,
   );
   expect(linesOf(text, 'Next').some((step) => step.startsWith('get_metrics'))).toBe((inside ?? outside) !== undefined);
@@ -72,7 +72,7 @@ test.each([
   lab.responses['/nodes/{node}/storage/{storage}/content'] = [];
   lab.responses['/nodes/{node}/storage/{storage}/prunebackups'] = Array(count).fill(backup);
   const { text } = await lab.ask('list_storage_content', { storage: 'local' });
-  expect(text).toContain('The unexplained space may hold');
+  expect(text).toContain('The space may be taken by');
   expect(text.includes("can't be added up")).toBe(isSaid);
 });
 

@@ -88,7 +88,7 @@ describe('the ZFS cache', () => {
 test('assigned memory is that of the running guests, and the text names it so', async () => {
   const lab = labUsing(8, 0);
   lab.addGuest(101, { status: 'stopped', config: { onboot: 0 }, row: { maxmem: 46 * GIB } });
-  expect(openingOf((await lab.ask('check_capacity')).text)).toMatch(/\b3% is assigned to running guests/);
+  expect(openingOf((await lab.ask('check_capacity')).text)).toMatch(/running guests are assigned 3%/);
   expect(recordOf((await lab.ask('get_cluster_overview')).text, 'cluster')).toMatchObject({ mem_assigned_to_running: '3.1%' });
   const { structured } = await lab.ask('get_cluster_overview', {}, { form: 'structured' });
   expect(structured.cluster.mem_allocated_pct).toBeCloseTo(3.1, 1);

@@ -4,7 +4,7 @@ import { openHarness } from '../../support/harness.ts';
 const OUT_OF_TIME = /^Coverage: .*time ran out for \d+ of \d+ guests: narrow the call with ([^;\n]+)/m;
 
 test.each([
-  ['list_snapshots', {}, /^[^.]* of the \d+ guests read in time have \d+ snapshots, the oldest /, 'guest_type= or vmid='],
+  ['list_snapshots', {}, /^Found \d+ snapshots, the oldest [^.]* of the \d+ guests read in time\./, 'guest_type= or vmid='],
   ['list_guests', { sort: 'disk' }, /^[^:]* in the \d+ guests measured before time ran out\b/, 'pool=, tag= or query='],
 ])('if time runs out, %s %j says so in its ranking, and how to read on', async (tool, args, ranking, filters) => {
   const slow = await openHarness({ nodes: 4, guests: 300 });

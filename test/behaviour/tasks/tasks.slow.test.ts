@@ -26,11 +26,11 @@ describe('list_recent_tasks and get_task', () => {
   test('the headline describes the state as an administrator would', async () => {
     const about = async (state: string) => (await h.call('list_recent_tasks', { state })).text.split('\n')[0];
     expect(await about('failed')).toMatch(
-      /^\d+ tasks failed in the last [\d.]+ d\. The latest to fail .*Couldn't check pve3 \(offline\)/,
+      /^\d+ tasks failed, all in the last [\d.]+ d\. The latest to fail .*Couldn't check pve3 \(offline\)/,
     );
-    expect(await about('warning')).toMatch(/^\d+ tasks? had warnings in the last [\d.]+ d\..*Couldn't check pve3/);
+    expect(await about('warning')).toMatch(/^\d+ tasks? had warnings, all in the last [\d.]+ d\..*Couldn't check pve3/);
     expect(await about('problem')).toMatch(
-      /^\d+ tasks had problems in the last [\d.]+ d: \d+ failed and \d+ with an unknown status\..*Couldn't check pve3/,
+      /^\d+ tasks had problems, all in the last [\d.]+ d: \d+ failed and \d+ with an unknown status\..*Couldn't check pve3/,
     );
   });
 

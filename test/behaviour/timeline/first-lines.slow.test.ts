@@ -8,7 +8,7 @@ test.each([
   ],
   [
     'barn-healthy',
-    'Node hv3 booted at 08:41Z (3 boots in all). Nothing else stands out since 08:57Z (the journal has nothing before that).',
+    'Node hv3 booted at 08:41Z (2 other nodes booted too). Nothing else stands out since 08:57Z (the journal has nothing before that).',
   ],
   [
     'mill-healthy',
@@ -49,5 +49,5 @@ test("a journal's first line says whether its lines report trouble", async () =>
 
 test('a gap in the history leaves room for the verdict', async () => {
   const [headline] = await linesOfRecorded('barn', 'get_metrics', { vmid: 101, timeframe: 'hour' });
-  expect(headline).toMatch(/^No peak or change stands out .* have a gap of 2 min\.$/);
+  expect(headline).toMatch(/^Nothing unusual stands out .* have a gap of 2 min\.$/);
 });

@@ -21,7 +21,7 @@ function pageOf(text: string): { what: string; shown: number; of: number; from: 
   const [, shown, of, from = 1] = Shown.exec(text) ?? [];
   // A failed task's reason comes from its log, which only the page that lists the task reads.
   return {
-    what: text.split('\n', 1)[0].replace(/(?<= ago)(?::| \().*/, ''),
+    what: text.split('\n', 1)[0].replace(/(?<= ago)(?:: [^.]*| \(.*?\))(?=\.)/, ''),
     shown: Number(shown),
     of: Number(of),
     from: Number(from),
