@@ -20,7 +20,7 @@ describe('get_metrics', () => {
     const { text, stats } = await h.call('get_metrics', { node: 'pve1' });
     expect(stats.requests).toBe(2);
     expect(text).toMatch(
-      /^Nothing unusual stands out for node pve1 over the past day\.\nCPU averaged 21%.*1439 samples at 1 min intervals/s,
+      /^No unusual change stands out for node pve1 over the past day\.\nCPU averaged 21%.*1439 samples at 1 min intervals/s,
     );
     const node = h.demo.world.nodes.find((n) => n.node === 'pve1');
     const cpu = tableOf(text, 'percentages').find((r) => r['series'] === 'cpu');

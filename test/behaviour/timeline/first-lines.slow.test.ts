@@ -49,5 +49,5 @@ test("a journal's first line says whether its lines report trouble", async () =>
 
 test('a gap in the history leaves room for the verdict', async () => {
   const [headline] = await linesOfRecorded('barn', 'get_metrics', { vmid: 101, timeframe: 'hour' });
-  expect(headline).toMatch(/^Nothing unusual stands out .* have a gap of 2 min\.$/);
+  expect(headline).toMatch(/^No unusual change stands out .* have a gap of 2 min\.$/);
 });
