@@ -29,7 +29,7 @@ const CHECKS = {
   'all schemas, for older clients': [['--toolsets', 'all'], strictList('legacy'), isPortable],
   'all schemas, for newer clients': [['--toolsets', 'all'], strictList('modern'), isPortable],
   'a list as text': [[], call('list_nodes'), ({ content }) => content[0].text.includes('pve1')],
-  'a call with arguments': [[], call('get_guest_status', 'vmid=100'), ({ content }) => content[0].text.includes('web-01')],
+  'a call with arguments': [[], call('get_guest_status', 'vmid=100'), ({ content }) => content[0].text.includes('dc01')],
   'the structured form': [
     ['--structured'],
     call('list_guests', 'limit=3'),
