@@ -71,7 +71,7 @@ function splitList(list: readonly string[], max: number): readonly (readonly str
 /** Marks each break with `…` on both sides. */
 function splitText(text: string, max: number): readonly string[] {
   const parts: string[] = [];
-  for (let start = 0; start < text.length; ) {
+  for (let start = 0; start < text.length;) {
     const end = start + partLength(text.slice(start, start + max), max);
     parts.push(`${start > 0 ? '…' : ''}${text.slice(start, end)}${end < text.length ? '…' : ''}`);
     start = end;

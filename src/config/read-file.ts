@@ -44,7 +44,7 @@ export function readFileFromDisk(path: string, maxMiB: number = MAX_MIB): FileTe
 function readUpTo(maxMiB: number, descriptor: number): Buffer {
   const maxBytes = maxMiB * 1024 * 1024;
   const bytes = Buffer.alloc(maxBytes + 1);
-  for (let length = 0; length <= maxBytes; ) {
+  for (let length = 0; length <= maxBytes;) {
     const bytesRead = readSync(descriptor, bytes, length, bytes.length - length, null);
     if (bytesRead === 0) return bytes.subarray(0, length);
     length += bytesRead;

@@ -59,7 +59,7 @@ const PIECE_CHARS = 65_536;
 
 export function unescapeHtml(html: string): string {
   const pieces: string[] = [];
-  for (let start = 0; start < html.length; ) {
+  for (let start = 0; start < html.length;) {
     const entity = html.indexOf('&', start + PIECE_CHARS);
     const end = entity < 0 ? html.length : entity;
     pieces.push(html.slice(start, end).replace(/&(?:amp|lt|gt|quot);/g, (match) => CHARACTERS.get(match) ?? ''));

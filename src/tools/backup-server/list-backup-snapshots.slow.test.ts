@@ -43,7 +43,7 @@ test('pages add up to the whole list', async () => {
   const server = openRecordedServer();
   const keys = ({ snapshots }: Data) => snapshots.map((row) => `${nameOf(row)} ${row.time}`);
   const pages: string[] = [];
-  for (let args: Record<string, unknown> | undefined = { state: 'any', limit: 50 }; args !== undefined; ) {
+  for (let args: Record<string, unknown> | undefined = { state: 'any', limit: 50 }; args !== undefined;) {
     const page = dataOf(await server.call('list_backup_snapshots', args, WHOLE));
     pages.push(...keys(page));
     args = page.cursor === undefined ? undefined : { cursor: page.cursor, limit: 50 };

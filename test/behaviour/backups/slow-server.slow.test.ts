@@ -16,7 +16,7 @@ async function pagesOf(tool: string, args: Record<string, unknown>) {
   assert(last?.snapshots[0] && world.tasks[0]);
   last.snapshots[0].verification = { state: 'failed', upid: world.tasks[0].upid };
   const pages: z.infer<typeof Page>[] = [];
-  for (let next: object | undefined = args; next !== undefined && pages.length < 20; ) {
+  for (let next: object | undefined = args; next !== undefined && pages.length < 20;) {
     const page = Page.parse((await h.call(tool, { ...next }, { ...WHOLE, budgetMs: 6_000 })).structured);
     pages.push(page);
     next = page.cursor === undefined ? undefined : { cursor: page.cursor };
