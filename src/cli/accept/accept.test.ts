@@ -277,6 +277,11 @@ describe('--all-warnings', () => {
     expect((await readEntries(file)).map((entry) => entry.until)).toEqual([lasting, passing, passing]);
   });
 
+  test("says when an entry ends, and doesn't promise that its fault will", async () => {
+    await run([], { allWarnings: true });
+    expect(shown).toContain(`Accepted only until ${dayIn(30)}:`);
+  });
+
   test('gives an end to a warning that follows from an open critical finding', async () => {
     const causedBy = [{ check: 'PVE-B13', vmid: 100 }];
     checks = [disks(vm(100, 'scsi0')), finds('G03', 'guests', 'warning', vm(100, undefined, { causedBy }), vm(101))];
