@@ -30,6 +30,20 @@ describe('parseCallArgs', () => {
   });
 
   it.each([
+    ['--output=json', '502'],
+    ['--demo', '502', '--output', 'json'],
+    ['--output', 'json', '502'],
+  ])('takes the bare word in any place: %s %s', (...words) => {
+    expect(read('get_guest', ...words).params).toEqual({ vmid: ['502'] });
+  });
+
+  it("tells the bare word from a parameter's value", () => {
+    expect(read('list_recent_tasks', '--node', 'pve1', 'web').params).toEqual({ node: 'pve1', vmid: 'web' });
+    expect(read('search_inventory', '--deep', 'web').params).toEqual({ deep: 'true', query: 'web' });
+    expect(read('search_inventory', '--deep', 'no', 'web').params).toEqual({ deep: 'no', query: 'web' });
+  });
+
+  it.each([
     ['vmid', '502'],
     ['vmid', 'web'],
     ['node', 'pve1'],
@@ -68,6 +82,7 @@ describe('parseCallArgs', () => {
     [['list_nodes', '--vmdi', '1'], /list_nodes has no --vmdi/],
     [['get_guest', '--vmdi', '1'], 'did you mean --vmid?'],
     [['get_guest', '100', '101'], '"101" is not a parameter; write --name value'],
+    [['get_guest', '--demo', '100', '--output=json', '101'], '"101" is not a parameter'],
     [['get_guest', '-v', '100'], '"-v" is not a parameter'],
     [['get_guest', '--vmid'], '--vmid needs a value'],
     [['--vmid=100'], 'specify a tool'],
