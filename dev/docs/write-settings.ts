@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { configJsonSchema } from '../../src/config/config-schema.ts';
+import { tableRow } from './table-row.ts';
 
 const NOTE = '<!-- Generated: `npm run docs` writes this page from .env.example and the schema. -->';
 
@@ -63,7 +64,7 @@ function variables(title: string, text: string): string[] {
       .trim()
       .split('\n')
       .map((line) => `\`${line.replace(/^#/, '')}\``);
-    return `| ${names.join('<br>')} | ${meaning} |`;
+    return tableRow(names.join('<br>'), meaning);
   });
   return ['', `## ${title}`, '', '| variable | meaning |', '| --- | --- |', ...rows];
 }
@@ -94,7 +95,7 @@ function fields(schema: Schema, path: string): string[] {
   return inner.flatMap(([name, field]) => {
     if (WRITTEN_BY_ACCEPT.includes(name)) return [];
     const meaning = field.description ?? field.enum?.join(' or ');
-    const own = meaning === undefined ? [] : [`| \`${name}\` | ${meaning} |`];
+    const own = meaning === undefined ? [] : [tableRow(`\`${name}\``, meaning)];
     return [...own, ...fields(field, `${name}.`), ...(field.items === undefined ? [] : fields(field.items, `${name}[].`))];
   });
 }
