@@ -19,6 +19,7 @@ const thresholds = readFileSync(join(root, 'src/config/health-thresholds.ts'), '
 );
 const [tokenId, tokenSecret] = ['mcp@pve!assistant', '00000000-0000-4000-8000-000000000000'];
 const urls = ['https://pve1.example.com:8006', 'https://pve2.example.com:8006'];
+const hasNotes = surface.variables.includes('PROXMOX_NOTES');
 const caller = /^\s*(\{.*\})\s*$/ms.exec(
   output(root, 'http-token', 'monitoring', '--toolsets', 'nodes', '--expires', '2999-01-31'),
 );
@@ -29,10 +30,8 @@ if (checkout === '.') {
   writeFileSync(RELEASED_SURFACE, json(sortSurface(surface)));
   writeFileSync(RELEASED_COLUMNS, json(csvColumns()));
 }
-save(
-  'settings',
-  `PROXMOX_URL=${urls.join()}\nPROXMOX_TOKEN_ID=${tokenId}\nPROXMOX_TOKEN_SECRET=${tokenSecret}\nPROXMOX_TIMEOUT=30\n`,
-);
+const settings = `PROXMOX_URL=${urls.join()}\nPROXMOX_TOKEN_ID=${tokenId}\nPROXMOX_TOKEN_SECRET=${tokenSecret}\nPROXMOX_TIMEOUT=30\n`;
+save('settings', hasNotes ? `${settings}PROXMOX_NOTES=true\n` : settings);
 save(
   'config.json',
   json({
@@ -40,6 +39,7 @@ save(
     toolsets: ['all'],
     output: 'structured',
     maxAnswerChars: 2_000,
+    notes: hasNotes || undefined,
     health: {
       ignore: surface.checks.map((id) => ({ id, reason: 'known' })),
       thresholds: Object.fromEntries([...thresholds].map(([, key, value]) => [key, Number(value)])),
