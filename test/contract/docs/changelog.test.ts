@@ -20,7 +20,9 @@ it('the table of commits has each earlier release, down to the oldest that one c
   const versions = commits.map(({ version }) => version);
   const minor = Number(manifest.version.split('.')[1]);
   const sinceOldest = Array.from({ length: minor - 3 }, (_, index) => `0.${index + 3}.0`);
-  expect(versions).toEqual(newestFirst([...new Set([...releases.slice(1), ...sinceOldest])]));
+  // From unreleased changes, one can go back to the newest release too.
+  const earlier = /^## Unreleased$/m.test(changelog) ? releases : releases.slice(1);
+  expect(versions).toEqual(newestFirst([...new Set([...earlier, ...sinceOldest])]));
 });
 
 it('the files that each of those releases saved are recorded, under its commit or its version', () => {
