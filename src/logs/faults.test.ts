@@ -30,7 +30,9 @@ const EXAMPLES: Record<FaultKind, string> = {
 };
 
 test.each(Object.entries(FAULTS))('%s is recognised, and has the level of its seriousness', (kind, { seriousness }) => {
-  const { faults, unusual } = digestOfRows([[900, EXAMPLES[kind] ?? expect.unreachable('The fault needs an example.')]]);
+  const { faults, unusual } = digestOfRows([
+    [900, EXAMPLES[kind] ?? expect.unreachable(`add a line for ${kind} to EXAMPLES in this file`)],
+  ]);
   expect(faults).toMatchObject([{ kind }]);
   expect(unusual).toMatchObject([{ fault: kind, level: seriousness === 'mild' ? 'warning' : 'error' }]);
 });

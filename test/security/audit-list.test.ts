@@ -33,7 +33,7 @@ test('each guarantee has a row', () => {
 test.each(rows)('$guarantee: the files exist, and have about as many lines as it says', ({ names, lines }) => {
   expect(names.filter((name) => filesOf([name]).length === 0)).toEqual([]);
   const counted = filesOf(names).reduce((sum, file) => sum + (sources.get(file)?.split('\n').length ?? 0), 0);
-  expect(Math.abs(counted / lines - 1), `${counted} lines`).toBeLessThan(0.2);
+  expect(Math.abs(counted / lines - 1), `write about ${counted} lines into this row of dev/audit.md`).toBeLessThan(0.2);
 });
 
 test.each([
@@ -54,5 +54,9 @@ test.each([
   const found = [...sources].filter(([file, source]) => !/^src\/(?:cli|view)\//.test(file) && pattern.test(source));
   expect(found).not.toEqual([]);
   const listed = filesOf(rows.flatMap(({ names }) => names));
-  expect(found.map(([file]) => file).filter((file) => !listed.includes(file))).toEqual([]);
+  const advice = "add these files to their guarantee's row in dev/audit.md";
+  expect(
+    found.map(([file]) => file).filter((file) => !listed.includes(file)),
+    advice,
+  ).toEqual([]);
 });

@@ -61,7 +61,12 @@ test('every cache above src/api/ is keyed by all that decides what a caller can 
     (file) => /\.ts$/.test(file) && !/\.test\.ts$|^src\/(?:api|cli|view\/browser)\//.test(file),
   );
   const found = files.flatMap((file) => lastingIn(readFileSync(file, 'utf8')).map((name) => ({ file, name })));
-  expect(found.filter(({ name }) => !Object.hasOwn(SAFE, name))).toEqual([]);
+  const advice =
+    'use src/api/caller-cache.ts, or add the name to SAFE in test/security/caches.test.ts, with why it keeps callers apart';
+  expect(
+    found.filter(({ name }) => !Object.hasOwn(SAFE, name)),
+    advice,
+  ).toEqual([]);
   // A second cache must not hide behind a listed name.
   expect(found.map(({ name }) => name)).toEqual([...new Set(found.map(({ name }) => name))]);
 });

@@ -125,7 +125,11 @@ const BLOCKED = [
 describe('endpoints that must never be requested', () => {
   it('include unused endpoints, so every allow-listed endpoint is read by a tool', () => {
     const read = new Set<string>(['/version', ...clusterTools.flatMap(readsOf)]);
-    expect(paths.filter((path) => !read.has(path))).toEqual([]);
+    const advice = 'read these endpoints in a tool or a fact and run npm run renew, or remove them from src/pve/api/endpoints.ts';
+    expect(
+      paths.filter((path) => !read.has(path)),
+      advice,
+    ).toEqual([]);
   });
 
   it('are not on the allow-list', () => {

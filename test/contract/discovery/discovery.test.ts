@@ -20,13 +20,18 @@ test.each<[string, Ranking, { first: number; topThree: number }]>([
     expect([...names], query).toEqual(expect.arrayContaining(right));
     const ranked = [...scoresOf(query)].filter(([, score]) => score > 0).sort(([, a], [, b]) => b - a);
     const place = ranked.findIndex(([{ name }]) => right.includes(name));
-    return { query, place: place < 0 ? ranked.length : place };
+    return { query, right, first: ranked[0]?.[0].name, place: place < 0 ? ranked.length : place };
   });
-  const missed = found.filter(({ place }) => place >= 3).map(({ query }) => query);
-  expect(found.filter(({ place }) => place === 0).length).toBeGreaterThanOrEqual(minimum.first);
-  expect(found.length - missed.length, `not among the first three:\n${missed.join('\n')}`).toBeGreaterThanOrEqual(
-    minimum.topThree,
-  );
+  const expectAmongFirst = (places: number, atLeast: number): void => {
+    const missed = found.filter(({ place }) => place >= places);
+    const advice = [
+      `Too few queries of queries.json find their tool among the first ${places}. Take a query's words out of the description of the tool that wins, or add them to the right tool's searchHint:`,
+      ...missed.map(({ query, right, first = 'nothing' }) => `"${query}" finds ${first}, and should find ${right.join(' or ')}`),
+    ];
+    expect(found.length - missed.length, `${advice.join('\n')}\n`).toBeGreaterThanOrEqual(atLeast);
+  };
+  expectAmongFirst(1, minimum.first);
+  expectAmongFirst(3, minimum.topThree);
 });
 
 /** Stop words that Codex ignores when it searches for tools. */

@@ -19,5 +19,6 @@ it('docs/http.md lists every metric, with its type and labels', () => {
   const rows = readFileSync('docs/http.md', 'utf8').matchAll(/^\| `(\w+)` \| (counter|gauge|histogram) \|([^|]*)\|/gm);
   const listed = [...rows].map(([, name, type, labels = '']) => [name, type, ...namesIn(labels, /`(\w+)`/g)].join(' '));
   expect(served).toContain('mcp_proxmox_calls_total counter tool outcome');
-  expect(listed.sort()).toEqual(served.sort());
+  const advice = 'give each metric a row in the table in docs/http.md, with its type and labels';
+  expect(listed.sort(), advice).toEqual(served.sort());
 });

@@ -28,7 +28,8 @@ it('the sections of docs/troubleshooting.md match the error kinds exactly', () =
   const page = readFileSync('docs/troubleshooting.md', 'utf8');
   const part = page.slice(page.indexOf('\n## Errors by kind'), page.indexOf('\n## Invalid settings'));
   const headings = [...part.matchAll(/^### (.+)$/gm)].map((match) => match[1]);
-  expect(headings.sort()).toEqual(Object.keys(KINDS).sort());
+  const advice = "give each kind of error an entry in KINDS, and a section under 'Errors by kind' in docs/troubleshooting.md";
+  expect(headings.sort(), advice).toEqual(Object.keys(KINDS).sort());
   for (const section of part.split(/^### /m).slice(1)) expect(section.length, section.slice(0, 30)).toBeGreaterThan(80);
 });
 

@@ -14,7 +14,9 @@ function judge(check: Check, given: GivenFacts) {
 }
 
 test('every check has a case, and every case has a check', () => {
-  expect(Object.keys(CASES).sort()).toEqual(healthChecks.map((c) => c.id).sort());
+  const advice =
+    "add the check's case to test/contract/health/cases-*.ts, or the case's check to its topic's list in src/health/";
+  expect(Object.keys(CASES).sort(), advice).toEqual(healthChecks.map((c) => c.id).sort());
 });
 
 test('ids are unique and begin with their area', () => {

@@ -99,7 +99,12 @@ test('those are all the checks with a step that acts on a guest', () => {
     findingsOf(id, CASES[`PVE-${id}`]?.fires ?? {}).some(({ change }) => / (?:qm|pct|vzdump) /.test(String(change?.steps)));
   const ids = healthChecks.flatMap(({ id }) => (id.startsWith('PVE-') ? id.slice('PVE-'.length) : []));
   const known = new Set([...EDITS.map(([id]) => id), ...BACKUP_CHECKS, ...WITHOUT_OBSTACLES]);
-  expect(ids.filter(actsOnGuest).filter((id) => !known.has(id))).toEqual([]);
+  const advice =
+    "pass these checks' steps through adviseChange, and add a row for each to EDITS in test/contract/health/guest-changes.test.ts";
+  expect(
+    ids.filter(actsOnGuest).filter((id) => !known.has(id)),
+    advice,
+  ).toEqual([]);
 });
 
 describe('a lock', () => {

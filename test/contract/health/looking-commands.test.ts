@@ -72,5 +72,7 @@ test('every command in the source only looks', () => {
     const on = { name: 'a', node: 'n1', vmid: 100, storage: 'local', type };
     return templates.flatMap((command) => changesIn(adviceFor({ command }, { on }).command ?? ''));
   });
-  expect(faults).toEqual([]);
+  const advice =
+    'move a command that changes something into `change`; add one that only looks to test/contract/health/looking-commands.ts';
+  expect(faults, advice).toEqual([]);
 });

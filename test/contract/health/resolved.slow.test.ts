@@ -79,7 +79,9 @@ describe.each(healthChecks)('$id', (check) => {
 
   test("isn't resolved by losing one value", () => {
     const paths = facts.flatMap((fact) => [...pathsIn(fires[fact], [fact])]).filter((path) => isReading(check.id, path));
-    expect(paths.filter(resolvesWithout)).toEqual([]);
+    const advice =
+      "add these values to their fact's `proofOfFix`; if removing one is the fix, list it in test/contract/health/not-readings.ts";
+    expect(paths.filter(resolvesWithout), advice).toEqual([]);
   });
 
   test('is resolved by a repair, unless it reports events or ends with a loss', () => {

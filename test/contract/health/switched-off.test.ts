@@ -267,7 +267,11 @@ describe('a failed service', () => {
 
 test('every check that lists protections has a case here', () => {
   const tested = [...SWITCH_OFFS.flatMap(([, names]) => idsIn(names)), 'PVE-N08', 'PVE-N09'];
-  expect(healthChecks.filter(({ id, protections }) => protections.length > 0 && !tested.includes(id))).toEqual([]);
+  const advice = 'name these checks in a row of SWITCH_OFFS in test/contract/health/switched-off.test.ts';
+  expect(
+    healthChecks.filter(({ id, protections }) => protections.length > 0 && !tested.includes(id)),
+    advice,
+  ).toEqual([]);
 });
 
 test('every check that can alarm about a firewall, a job, HA or replication lists its protections', () => {
@@ -275,7 +279,8 @@ test('every check that can alarm about a firewall, a job, HA or replication list
   const alarming = healthChecks.filter(({ severity, needs }) => severity !== 'info' && needs.some((name) => facts.test(name)));
   const without = alarming.filter(({ protections }) => protections.length === 0).map(({ id }) => id);
   // These pass only with a job, judge a backup or a task whatever its job, or end with their cause: a rule, or a VLAN.
-  expect(without.toSorted()).toEqual(['PBS-J01', 'PBS-S06', 'PVE-B02', 'PVE-H08', 'PVE-W20']);
+  const advice = "give the check `protections`, or list it here with the reason why switching something off can't make it pass";
+  expect(without.toSorted(), advice).toEqual(['PBS-J01', 'PBS-S06', 'PVE-B02', 'PVE-H08', 'PVE-W20']);
 });
 
 describe('a real repair is still resolved', () => {

@@ -19,7 +19,9 @@ const STATE_ONLY = ['PVE-Q02', 'PVE-H06', 'PVE-H08', 'PVE-A02', 'PVE-A17', 'PVE-
 
 test('no evidence is a bare word or number', () => {
   const bare = healthChecks.filter(({ id }) => findingsOf(id).some(({ evidence }) => !evidence.includes(' ')));
-  expect(bare.map(({ id }) => id).sort()).toEqual([...NAME_ONLY, ...STATE_ONLY].sort());
+  const advice =
+    'word the evidence as a phrase, or keep NAME_ONLY and STATE_ONLY in test/contract/health/wording.test.ts up to date';
+  expect(bare.map(({ id }) => id).sort(), advice).toEqual([...NAME_ONLY, ...STATE_ONLY].sort());
 });
 
 test.each([

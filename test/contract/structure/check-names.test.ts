@@ -5,7 +5,8 @@ import { knownChecks } from '../../../src/health/all-checks.ts';
 import { listRepoFiles } from '../../support/tree.ts';
 
 test('each check has one name, and each name a check', () => {
-  expect(Object.values(CHECK).toSorted()).toEqual(knownChecks.map(({ id }) => id).toSorted());
+  const advice = "give each check one entry in src/findings/check-ids.ts, and define it in its topic's list in src/health/";
+  expect(Object.values(CHECK).toSorted(), advice).toEqual(knownChecks.map(({ id }) => id).toSorted());
 });
 
 test('the source calls checks by their names, except in the tables of ids', () => {

@@ -16,7 +16,8 @@ const sources = new Map(
 );
 
 test('every folder is in the table of layers', () => {
-  expect([...new Set([...sources.keys()].flatMap((file) => unlistedFolderOf(file) ?? []))]).toEqual([]);
+  const advice = 'add these folders to test/support/layers.ts, and a new one in src/ to the map in CONTRIBUTING.md';
+  expect([...new Set([...sources.keys()].flatMap((file) => unlistedFolderOf(file) ?? []))], advice).toEqual([]);
   expect(unlistedFolderOf('src/utils/a.ts')).toBe('src/utils');
   expect(unlistedFolderOf('src/pve/misc/a.ts')).toBe('src/pve/misc');
 });

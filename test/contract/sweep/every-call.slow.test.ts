@@ -172,8 +172,8 @@ async function faultsOf(
 
 it('every tool has example arguments in every release, and there are no stale entries', () => {
   const found = RELEASES.map((release) => unmatched(examplesFor(createWorld({ release }))));
-  expect([...new Set(found.flatMap(({ tools }) => tools))]).toEqual([]);
-  expect([...new Set(found.flatMap(({ entries }) => entries))]).toEqual([]);
+  expect([...new Set(found.flatMap(({ tools }) => tools))], 'add these tools to test/support/examples.ts').toEqual([]);
+  expect([...new Set(found.flatMap(({ entries }) => entries))], 'remove these from test/support/examples.ts').toEqual([]);
 });
 
 describe.each(ROUNDS)('T1 T13 T18 T20 T22 on $release as $role', (round) => {
@@ -250,7 +250,9 @@ it('T20 T22 the answers about backups are also sound with a backup server', asyn
 
 it('every column has a value in at least one answer', () => {
   const empty = clusterTools.flatMap((tool) => columnsOf(tool).filter((column) => !filled.has(column)));
-  expect(empty.sort()).toEqual(Object.values(EMPTY_IN_DEMO).flat().sort());
+  const advice =
+    'give the column a value in packages/fake-proxmox/, or keep EMPTY_IN_DEMO in test/contract/sweep/columns.ts up to date';
+  expect(empty.sort(), advice).toEqual(Object.values(EMPTY_IN_DEMO).flat().sort());
 });
 
 it(`${READS_FILE} lists the endpoints that each tool reads`, () => {

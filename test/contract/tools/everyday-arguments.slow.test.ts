@@ -63,7 +63,10 @@ const NAMED: readonly (readonly [tool: string, args: Args, field: string, added:
 ];
 
 test('every tool with fields= is swept', () => {
-  expect(new Set(NAMED.map(([tool]) => tool))).toEqual(new Set(catalog.filter(({ paged }) => paged).map(({ name }) => name)));
+  const advice = 'give each paged tool a row in NAMED in test/contract/tools/everyday-arguments.slow.test.ts';
+  expect(new Set(NAMED.map(([tool]) => tool)), advice).toEqual(
+    new Set(catalog.filter(({ paged }) => paged).map(({ name }) => name)),
+  );
 });
 
 test.each(NAMED)('%s %j names its rows in text, but not in CSV', async (tool, args, field, added) => {
