@@ -39,6 +39,7 @@ export default defineConfig(({ mode }) => ({
     // The view shows local time.
     env: { TZ: 'UTC' },
     globalSetup: 'test/support/temporary-folder.ts',
+    setupFiles: 'test/support/setup.ts',
     ...(FILES[mode] ?? { include: ALL, exclude: [] }),
     // These only end a test that hangs. Some take several minutes on a busy machine.
     testTimeout: 480_000,

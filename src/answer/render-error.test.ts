@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { expectInternalError } from '../../test/support/internal-errors.ts';
 import { ApiError } from '../api/errors.ts';
 import { renderError } from './render-error.ts';
 
@@ -30,6 +31,7 @@ describe('renderError', () => {
   });
 
   it('reports an internal error without revealing its message', () => {
+    expectInternalError(/Cannot find module/);
     vi.spyOn(process.stderr, 'write').mockReturnValue(true);
     expect(render(new TypeError("Cannot find module '/srv/app/dist/chunk-a1.mjs'"))).toMatchInlineSnapshot(`
       "Error (internal): Internal error in mcp-proxmox. Please report it.
@@ -38,6 +40,7 @@ describe('renderError', () => {
   });
 
   it.each([['a text'], [undefined], [null], [{ strange: true }]])('accepts any thrown value: %j', (thrown) => {
+    expectInternalError(/^thrown: /);
     vi.spyOn(process.stderr, 'write').mockReturnValue(true);
     expect(render(thrown)).toMatch(/^Error \(internal\): /);
   });

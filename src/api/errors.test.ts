@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, type MockInstance, test, vi } from 'vitest';
+import { expectInternalError } from '../../test/support/internal-errors.ts';
 import { stubCall } from '../../test/support/stub-call.ts';
 import { attempt } from './attempt.ts';
 import { ApiError, endsCall, toApiError } from './errors.ts';
@@ -19,6 +20,7 @@ test("an API error message is passed through unchanged and isn't reported as a b
 });
 
 test('a bug in a reader is reported as a generic problem, and its message is logged once with secrets redacted', async () => {
+  expectInternalError(/undefined is not iterable/);
   const fault = new TypeError('undefined is not iterable, PVEAPIToken=a@pve!b=99999999-0000-4000-8000-000000000000');
   const read = () =>
     attempt({ node: 'pve1', vmid: 100 }, async () => {
@@ -45,6 +47,7 @@ test('a bug in a reader is reported as a generic problem, and its message is log
 });
 
 test("the error for a request that can't be sent mentions what was requested", async () => {
+  expectInternalError(/no stubbed answer/);
   const call = stubCall(() => undefined);
   await expect(call.get('/cluster/resources', {})).rejects.toMatchObject({
     kind: 'internal',

@@ -1,4 +1,5 @@
 /** Every secret in the settings is hidden wherever the program writes, whichever server it belongs to. */
+
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,6 +11,7 @@ import { callTool } from '../../src/server/call-tool.ts';
 import type { Caller } from '../../src/server/caller.ts';
 import { createRuntime } from '../../src/server/runtime.ts';
 import { settingsForAll } from '../support/http.ts';
+import { expectInternalError } from '../support/internal-errors.ts';
 import { clusterAt, openSmallServer } from '../support/small-server.ts';
 
 const SECRETS = ['cluster-a-4711', 'proxy-a-4711', 'cluster-b-4711', 'backups-4711', 'proxy-backups-4711'] as const;
@@ -62,6 +64,7 @@ test.each(SECRETS)('an error about the argument %s, before any cluster is chosen
 });
 
 test('the report of a bug', () => {
+  expectInternalError(/can't use/);
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   onTestFinished(() => write.mockRestore());
   toApiError(new Error(`can't use ${ALL}`));

@@ -8,6 +8,7 @@ import { INSTRUCTIONS } from '../../../src/server/instructions.ts';
 import { catalog } from '../../../src/tools/catalog.ts';
 import { worldOf } from '../../support/demo-world.ts';
 import { type Harness, openHarness } from '../../support/harness.ts';
+import { expectInternalError } from '../../support/internal-errors.ts';
 
 describe('resources, prompts, completion', () => {
   let h: Harness;
@@ -205,6 +206,7 @@ describe('a bug in this program', () => {
       (some) => some.complete({ ref: { type: 'ref/prompt', name: 'x' }, argument: { name: 'guest', value: '' } }),
     ],
   ])('during %s is reported as an internal error, without its message', async (method, ask) => {
+    expectInternalError(/EACCES/);
     const log = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
     const { server, some } = await connected({ runtime: () => Promise.reject(new Error(`EACCES /srv/${method}`)) });
     const failed: unknown = await ask(some).catch((thrown: unknown) => thrown);

@@ -140,17 +140,20 @@ describe('the roomiest and the fullest storage', () => {
   });
 
   test.each([
-    ['unwritable', 'disks/zfs', [{ name: 'big', health: 'SUSPENDED' }], zfs('big', 'big', 1, 500)],
+    ['unwritable', { pools: [{ name: 'big', health: 'SUSPENDED', size: 501 * GIB, alloc: GIB }] }, zfs('big', 'big', 1, 500)],
     [
       'impaired',
-      'disks/lvm',
-      { children: [{ name: 'big', children: [{ name: '/dev/sda' }, { name: '[unknown]' }] }] },
+      {
+        responses: {
+          '/nodes/{node}/disks/lvm': { children: [{ name: 'big', children: [{ name: '/dev/sda' }, { name: '[unknown]' }] }] },
+        },
+      },
       { storage: 'big', type: 'lvm', vgname: 'big', content: 'images', ...sized(1, 500) },
     ],
-  ])('is never one that is %s', async (state, path, response, big) => {
+  ])('is never one that is %s', async (state, fault, big) => {
     const lab = labWith(big, dir('small', '/a', 1, 50, 'images'));
     expect(await roomIn(lab)).toContain('500 GiB on big');
-    lab.responses[`/nodes/{node}/${path}`] = response;
+    Object.assign(lab, fault);
     expect((await lab.ask('list_storage', {}, { form: 'structured' })).structured.storages).toContainEqual(
       expect.objectContaining({ storage: 'big', state }),
     );
