@@ -6,7 +6,7 @@ import { createLink, handshakeMs, newConnection } from './link.mjs';
 
 // Importing these would fix their named exports before they are patched, and load `fetch` at the cost of the program's CPU time.
 const tls = process.getBuiltinModule('node:tls');
-const { ClientRequest } = process.getBuiltinModule('node:http');
+const { Agent } = process.getBuiltinModule('node:http');
 
 /** pveproxy closes a connection that has been idle for this long. */
 const IDLE_MS = 5_000;
@@ -101,10 +101,11 @@ export function simulateNetwork(clock, { rtt, mbit }) {
 
   const { connect } = tls;
   tls.connect = (...args) => simulateSocket(connect(...args));
-  const { end } = ClientRequest.prototype;
-  ClientRequest.prototype.end = function (...args) {
-    simulateRequest(this);
-    return end.apply(this, args);
+  // A request reaches its agent as soon as it is made. The program calls `end` only later, once the socket is verified.
+  const { addRequest } = Agent.prototype;
+  Agent.prototype.addRequest = function (outgoing, ...args) {
+    simulateRequest(outgoing);
+    return addRequest.call(this, outgoing, ...args);
   };
   // Workers are booked in the order of sending, because the order of the simulator's responses varies from run to run.
   clock.beforeJump = () => {
