@@ -4,6 +4,7 @@ import { GIB, responsesOf } from '../../../test/support/small-cluster.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { toolNamed } from '../../../test/support/tool-named.ts';
 import { runTool } from '../../toolkit/run-tool.ts';
+import { storagesAffectedBy } from './write-stops.ts';
 
 const PRIVILEGES = Object.fromEntries(['Sys', 'VM', 'Datastore'].map((kind) => [`${kind}.Audit`, 1]));
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
@@ -69,4 +70,16 @@ test('accepting the finding makes no storage available', async () => {
 
 test('the storages are judged on more nodes than are examined in full', async () => {
   expect((await list(zfs('SUSPENDED'), { nodes: NODES })).stopped).toEqual(NODES.map(() => 'tank unwritable'));
+});
+
+test('the storages are traced once, however many findings are matched with them', () => {
+  const counted = { reads: 0 };
+  const traced = {
+    get dependencies() {
+      counted.reads += 1;
+      return [];
+    },
+  };
+  for (const id of ['PVE-D03', 'PVE-S05']) storagesAffectedBy({ check: { id } }, traced);
+  expect(counted.reads).toBe(1);
 });
