@@ -1,5 +1,6 @@
 /** A backup server with more snapshots than one answer can read, for lack of time or of memory. */
-import { describe, expect, onTestFinished, test } from 'vitest';
+import v8 from 'node:v8';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { exportJson } from '../../../src/cli/shell/export-json.ts';
 import { exportTable } from '../../../src/cli/shell/export-table.ts';
 import { createHeldLists, MAX_HELD_SNAPSHOTS } from '../../../src/pbs/snapshots/held-snapshots.ts';
@@ -148,6 +149,17 @@ describe('a report that has room for few more snapshots', () => {
     const narrower = await h.call('check_backup_coverage', { vmid }, options);
     expect(narrower.structured.guests).toMatchObject([{ copy_verified: 'no' }]);
   });
+});
+
+test.each([
+  [20, []],
+  [500, [['--heap-growing-percent=50']]],
+])('with %i snapshots per guest, V8 gets the flags %j', async (history, flags) => {
+  const setFlags = vi.spyOn(v8, 'setFlagsFromString');
+  onTestFinished(() => setFlags.mockRestore());
+  const { h } = await open({ guests: 80, backupServer: { history, snapshotMs: 0 } });
+  await h.call('check_backup_coverage', {}, WHOLE);
+  expect(setFlags.mock.calls).toEqual(flags);
 });
 
 describe('more snapshots than an answer holds', { timeout: 600_000 }, () => {
