@@ -1,4 +1,4 @@
-import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
+import { createLocalCluster, type LocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import type { DemoOptions } from 'fake-proxmox/types.ts';
 import { afterAll, expect, test } from 'vitest';
 import { openHarness } from '../../support/harness.ts';
@@ -10,17 +10,36 @@ afterAll(async () => {
   for (const harness of opened) await harness.close();
 });
 
-/** Counts the sequential round trips to the cluster, on a cold start and again after a minute of inactivity. */
-async function roundTrips(tool: string, args: Record<string, unknown>, options: DemoOptions = {}) {
-  const { cluster, rounds } = recordRounds(await createLocalCluster({ authDelayMs: 0, now: NOW, ...options }));
+/** Returns the same cluster as if it were behind a VPN, where a node that has answered gets six requests at a time. */
+function overVpn(cluster: LocalCluster): LocalCluster {
+  return {
+    ...cluster,
+    async get(...args) {
+      const answer = await cluster.get(...args);
+      return typeof answer === 'object' ? { ...answer, wasMostlyOnWire: true } : answer;
+    },
+  };
+}
+
+/** Returns the rounds of requests to the cluster, on a cold start and again after a minute of inactivity. */
+async function roundsOf(local: LocalCluster, tool: string, args: Record<string, unknown>) {
+  const { cluster, rounds } = recordRounds(local);
   let now = NOW;
   const h = await openHarness({ demo: cluster, clock: () => now });
   opened.push(h);
   expect((await h.call(tool, args)).isError).toBe(false);
-  const first = rounds().length;
+  const first = rounds();
   now += 60_000;
   await h.call(tool, args);
-  return { first, later: rounds().length };
+  return { first, later: rounds() };
+}
+
+const createCluster = (options?: DemoOptions) => createLocalCluster({ authDelayMs: 0, now: NOW, ...options });
+
+/** Counts the sequential round trips of those two calls. */
+async function roundTrips(...args: Parameters<typeof roundsOf>) {
+  const { first, later } = await roundsOf(...args);
+  return { first: first.length, later: later.length };
 }
 
 test.each([
@@ -38,7 +57,27 @@ test.each([
   ['get_incident_timeline', {}, 13, 13],
   ['list_node_network', {}, 4, 4],
 ])('%s %j takes %i round trips on the first call and %i later', async (tool, args, first, later) => {
-  expect(await roundTrips(tool, args)).toEqual({ first, later });
+  expect(await roundTrips(await createCluster(), tool, args)).toEqual({ first, later });
+});
+
+test.each([
+  ['list_updates', {}, 3, 3],
+  ['review_access', {}, 6, 5],
+  ['review_access', { list: 'logins' }, 3, 2],
+])('over a VPN, %s %j takes %i round trips on the first call and %i later', async (tool, args, first, later) => {
+  expect(await roundTrips(overVpn(await createCluster()), tool, args)).toEqual({ first, later });
+});
+
+// A request that finds no idle connection waits two round trips for its own, so these open theirs in the first round.
+test.each([
+  ['check_backup_coverage', '/storage'],
+  ['check_capacity', '/access/acl'],
+  ['check_token_access', '/access/roles'],
+  ['list_node_network', '/access/acl'],
+  ['list_replication', '/cluster/replication'],
+])('over a VPN, %s asks for %s in its first round', async (tool, path) => {
+  const { later } = await roundsOf(overVpn(await createCluster()), tool, {});
+  expect(later[0]).toContain(path);
 });
 
 // The overview runs every health check, three requests at a time on each node, but only one that can hang. These are upper
@@ -50,7 +89,7 @@ test.each([
 ] as const)(
   'get_cluster_overview takes at most 66 round trips, and %i while it remembers costly reads',
   async (most, options) => {
-    const { first, later } = await roundTrips('get_cluster_overview', {}, options);
+    const { first, later } = await roundTrips(await createCluster(options), 'get_cluster_overview', {});
     expect(first).toBeLessThanOrEqual(66);
     expect(later).toBeLessThanOrEqual(most);
   },
