@@ -46,6 +46,7 @@ export function stubCall(answer: StubAnswer, release = '9.3.1', clock: Clock = c
     last: () => undefined,
     widthOf: () => 1,
     release: async () => parseRelease(release),
+    lastRelease: () => undefined,
     isUnverified: () => false,
     cacheSize: () => 0,
     clearCache: () => undefined,

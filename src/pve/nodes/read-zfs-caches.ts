@@ -16,7 +16,7 @@ export type ZfsCaches = ReadonlyMap<string, number>;
  * Source: GET /nodes/{node}/rrddata?timeframe=hour (Sys.Audit on /nodes/{node}).
  */
 export async function readZfsCaches(call: Call, nodes: readonly string[]): Promise<Reading<ZfsCaches>> {
-  if (nodes.length === 0 || !atLeast(await call.release(), '9.0')) return complete(new Map());
+  if (!(await mayReportCaches(call, nodes))) return complete(new Map());
   const perNode = await eachNode(call, nodes, async (_, node) =>
     (await readLastHour(call, node)).flatMap((row) => numberOf(row['arcsize']) ?? []).at(-1),
   );
@@ -26,4 +26,14 @@ export async function readZfsCaches(call: Call, nodes: readonly string[]): Promi
     perNode.gaps,
     unreadGaps(perNode.left.length > 0, `the ZFS cache of ${shortList(perNode.left)} was not read in time`),
   );
+}
+
+/**
+ * Whether to ask these nodes for their caches. A release that was new enough isn't read again, which saves a round trip. If that
+ * guess is wrong, the history merely lacks the size.
+ */
+export async function mayReportCaches(call: Call, nodes: readonly string[]): Promise<boolean> {
+  if (nodes.length === 0) return false;
+  const last = call.session.lastRelease();
+  return (last !== undefined && atLeast(last, '9.0')) || atLeast(await call.release(), '9.0');
 }

@@ -44,8 +44,8 @@ async function roundTrips(...args: Parameters<typeof roundsOf>) {
 
 test.each([
   // It also reads the cluster's status, to notice a node whose own corosync is dead. The memory that is available then
-  // takes the release, and after that the size of each ZFS cache.
-  ['list_nodes', {}, 4, 4],
+  // takes the size of each ZFS cache, and on the first call the release.
+  ['list_nodes', {}, 4, 3],
   // These read permissions, roles, the ACL and the resources anew, and a node gets three requests at a time.
   ['list_guests', {}, 2, 2],
   ['search_inventory', { query: 'web-01' }, 2, 2],
@@ -61,6 +61,7 @@ test.each([
 });
 
 test.each([
+  ['list_nodes', {}, 3, 2],
   ['list_updates', {}, 3, 3],
   ['review_access', {}, 6, 5],
   ['review_access', { list: 'logins' }, 3, 2],
@@ -78,6 +79,11 @@ test.each([
 ])('over a VPN, %s asks for %s in its first round', async (tool, path) => {
   const { later } = await roundsOf(overVpn(await createCluster()), tool, {});
   expect(later[0]).toContain(path);
+});
+
+test('list_nodes reads the release again until it is one that reports the ZFS cache', async () => {
+  const { later } = await roundsOf(await createCluster({ release: '8.4' }), 'list_nodes', {});
+  expect(later.flat().filter((path) => /version|rrddata/.test(path))).toEqual(['/version']);
 });
 
 // The overview runs every health check, three requests at a time on each node, but only one that can hang. These are upper
