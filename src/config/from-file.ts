@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import type { Secret } from '../redact/secret.ts';
+import { unique } from '../util/collections/unique.ts';
 import { parseBaseUrl } from './base-urls.ts';
 import { backupServerSchema, type ConnectionEntry, clusterSchema, fileSchema } from './config-schema.ts';
 import { HEALTH_THRESHOLDS, THRESHOLD_NAMES, thresholdOf, thresholdPairs } from './health-thresholds.ts';
@@ -227,7 +228,7 @@ function readUrls(
 ): readonly string[] | undefined {
   const urls = written.map((text, index) => problems.take(`${path}[${index}]`, parseBaseUrl(text.trim(), product)));
   const validUrls = urls.filter((url) => url !== undefined);
-  return validUrls.length === urls.length ? [...new Set(validUrls)] : undefined;
+  return validUrls.length === urls.length ? unique(validUrls) : undefined;
 }
 
 /** Reads the secret from the source that the entry specifies: an inline value, a file or an environment variable. */

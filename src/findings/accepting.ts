@@ -15,6 +15,7 @@
 
 import type { Acceptance, AcceptedEntries, GuestIdentity, HealthSettings } from '../config/settings.ts';
 import { groupBy } from '../util/collections/group-by.ts';
+import { unique } from '../util/collections/unique.ts';
 import { isoDay } from '../util/time/typed-times.ts';
 import { speltAs } from '../util/words/spelt-as.ts';
 import type { CheckFinding } from './check.ts';
@@ -263,7 +264,7 @@ function currentAndFormerFaults(result: CheckFinding): readonly string[] {
 
 /** Returns the object's name, and those that earlier releases recorded for it, which old entries still use. */
 function currentAndFormerNames({ name, formerNames = [] }: FindingTarget): readonly string[] {
-  return [...new Set([name, ...formerNames])];
+  return unique([name, ...formerNames]);
 }
 
 /** The findings that a name stands for. A guest's name counts only if nothing else is called that. */

@@ -8,7 +8,7 @@
  */
 
 import { groupBy } from '../util/collections/group-by.ts';
-import { uniqueBy } from '../util/collections/unique.ts';
+import { unique, uniqueBy } from '../util/collections/unique.ts';
 import { HOUR } from '../util/time/durations.ts';
 import type { LineGroup } from './digest.ts';
 import { faultTypeOf } from './faults.ts';
@@ -58,8 +58,8 @@ function mergeSiblings(siblings: NonEmptyCandidates): Candidate {
     last: groups.reduce((time, { last }) => Math.max(time, last), 0),
     episodes: episodesOf(groups.flatMap(({ episodes }) => episodes)),
     isNothingNew: groups.every(({ isNothingNew }) => isNothingNew),
-    vmids: [...new Set(groups.flatMap(({ vmids }) => vmids))],
-    alike: [...new Set(groups.flatMap(subjectsOf))].filter((name) => !subjectsOf(first.group).includes(name)),
+    vmids: unique(groups.flatMap(({ vmids }) => vmids)),
+    alike: unique(groups.flatMap(subjectsOf)).filter((name) => !subjectsOf(first.group).includes(name)),
   };
   return { ...first, group };
 }
@@ -145,7 +145,7 @@ function pickKeyLines(report: NonEmptyCandidates): readonly Candidate[] {
   if (faults.length > 0) {
     const firstFaults = firstOfEachFault(faults);
     // The first problem is kept too: what went wrong just before a fault is often its cause.
-    return [...new Set([...problems.slice(0, 1), ...firstFaults, ...findOutcome(report, firstFaults)])];
+    return unique([...problems.slice(0, 1), ...firstFaults, ...findOutcome(report, firstFaults)]);
   }
   if (problems.length === 0) return pickKeyInfos(report);
   return report[0].bucket.template.family === 'systemd' ? problems.slice(0, 1) : pickKeyProblems(problems);
@@ -164,13 +164,13 @@ function pickKeyInfos(report: NonEmptyCandidates): readonly Candidate[] {
   const neutralKernelLines = report.filter(
     ({ bucket: { template } }) => template.family === 'kernel' && template.tone === 'plain',
   );
-  return [...new Set([...mainLines.slice(0, 1), ...neutralKernelLines.slice(-1)])];
+  return unique([...mainLines.slice(0, 1), ...neutralKernelLines.slice(-1)]);
 }
 
 /** Picks the first few problems, the first error, and the last problem, which says what came of them. */
 function pickKeyProblems(problems: readonly Candidate[]): readonly Candidate[] {
   const firstError = problems.filter(({ group }) => group.level === 'error').slice(0, 1);
-  return inJournalOrder([...new Set([...problems.slice(0, KEPT_PER_REPORT.others), ...firstError, ...problems.slice(-1)])]);
+  return inJournalOrder(unique([...problems.slice(0, KEPT_PER_REPORT.others), ...firstError, ...problems.slice(-1)]));
 }
 
 /** Returns the line, if any, that shows what came of the faults that begin a report. */

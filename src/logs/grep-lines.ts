@@ -1,5 +1,6 @@
 /** Searches a log that has been read and redacted whole, such as a task's. */
 
+import { unique } from '../util/collections/unique.ts';
 import { messageOf, shortenError } from './error-line.ts';
 import { createGrepMatcher, type Grep, grepNotes, parseGrep, preferLiteralHits } from './grep.ts';
 import type { LogLine } from './log-excerpt.ts';
@@ -22,7 +23,7 @@ export async function grepLines(log: readonly LogLine[], query: string, maxChars
     grep,
     (text) => (line) => indexOfText(line.text, text) >= 0,
     // `^` also stands for the start of the message, after its time.
-    ({ text }, pattern) => [...new Set([text, text.replace(LEADING_TIME, ''), messageOf(text)])].some(pattern.test),
+    ({ text }, pattern) => unique([text, text.replace(LEADING_TIME, ''), messageOf(text)]).some(pattern.test),
   );
   const { lines, matched } = preferLiteralHits(log.flatMap((line) => match(line) ?? []));
   return {

@@ -1,7 +1,7 @@
 /** Picks the few lines of a log that matter. Showing several is safer than relying on a pattern to pick the right one. */
 
 import { groupBy } from '../util/collections/group-by.ts';
-import { uniqueBy } from '../util/collections/unique.ts';
+import { unique, uniqueBy } from '../util/collections/unique.ts';
 import { classifyLogLine, type LineKind, type LogWording, messageOf, shortenError } from './error-line.ts';
 
 export interface LogLine {
@@ -55,7 +55,7 @@ function rankLines(lines: readonly JudgedLine[], fatal: JudgedLine | undefined):
   const mainProblem = errors.find(({ shape }) => shape === fatal?.shape) ?? errors[0] ?? warnings[0];
   const lineBefore = (line: JudgedLine | undefined) => line && lines[lines.indexOf(line) - 1];
   const specificErrors = errors.filter(({ kind }) => kind === 'specific');
-  const distinctErrors = [...new Set([...distinctByShape(specificErrors), ...distinctByShape(errors)])];
+  const distinctErrors = unique([...distinctByShape(specificErrors), ...distinctByShape(errors)]);
   const distinctWarnings = distinctByShape(warnings);
   const leadingProblems = [...distinctErrors.slice(0, MAX_LEADING.errors), ...distinctWarnings.slice(0, MAX_LEADING.warnings)];
   return [
@@ -110,7 +110,7 @@ function distinctByShape(lines: readonly JudgedLine[]): readonly JudgedLine[] {
 /** Reorders lines as first, last, second, and so on: causes come at the beginning, and summaries at the end. */
 function fromBothEnds(lines: readonly JudgedLine[]): readonly JudgedLine[] {
   const pairs = lines.slice(0, MAX_EXCERPT_LINES).flatMap((line, index) => [line, lines.at(-1 - index) ?? line]);
-  return [...new Set(pairs)];
+  return unique(pairs);
 }
 
 export function withLineNumbers(lines: readonly LogLine[]): string {

@@ -4,7 +4,7 @@
  */
 
 import { groupBy } from '../util/collections/group-by.ts';
-import { uniqueBy } from '../util/collections/unique.ts';
+import { unique, uniqueBy } from '../util/collections/unique.ts';
 import { toLineGroup } from './line-group.ts';
 import { journalShapeOf } from './line-shape.ts';
 import type { Bucket } from './tally.ts';
@@ -32,7 +32,7 @@ const REQUEST_NOISE = /vanished client|systemd-timedated|org\.freedesktop\.timed
  * task logged is never marked.
  */
 export function withProvokedMarked(buckets: readonly Bucket[]): readonly Bucket[] {
-  const templates = [...new Set(buckets.map(({ template }) => template))];
+  const templates = unique(buckets.map(({ template }) => template));
   // pvestatd polls every ten seconds for what clients ask now and then, so a request can provoke the same complaints.
   const pvestatdComplaints = new Set(
     templates.filter(({ program, tone }) => program === 'pvestatd' && isProblem(tone)).map(wordingKey),

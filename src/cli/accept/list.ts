@@ -9,6 +9,7 @@ import type { Acceptance } from '../../config/settings.ts';
 import { entryText, faultName, LAPSE_TEXT, narrowingAdvice } from '../../findings/accept-text.ts';
 import { isBroad } from '../../findings/accepted-entries.ts';
 import { healthChecks } from '../../health/all-checks.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { ownWord } from '../../util/words/own-command.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import type { AcceptContext } from './accept-context.ts';
@@ -67,7 +68,7 @@ function termsText({ severity, until, cause, allWarnings }: Acceptance): string 
 }
 
 function unsureText(entries: readonly Acceptance[], file: string): string {
-  const hosts = shortList([...new Set(entries.flatMap(({ cluster }) => cluster ?? []))], 5);
+  const hosts = shortList(unique(entries.flatMap(({ cluster }) => cluster ?? [])), 5);
   const count = counted(entries.length, 'entry', 'entries');
   return `Not applied: ${count} for ${hosts}, which may be another cluster. If it is this one, put its present host or name under "cluster" in ${file}, and remove any "clusterIdentity".`;
 }

@@ -13,6 +13,7 @@ import { type Call, createCall } from '../../pve/api/call.ts';
 import { pve } from '../../pve/api/product.ts';
 import { type Member, readClusterStatus } from '../../pve/inventory/read-cluster-status.ts';
 import { type Certificate, readCertificates } from '../../pve/maintenance/read-certificates.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { withSession } from '../check/check-targets.ts';
 import { describeOneAddress } from '../check/one-address.ts';
 import { inspectTls } from '../inspect-tls.ts';
@@ -73,7 +74,7 @@ export async function offerOtherNodes(
 /** Adds the nodes' fingerprints to the pins. Settings without a pin stay as they are, since a first pin would override their CAs. */
 function withPins(tls: TlsSettings, nodes: readonly Pick<OtherNode, 'fingerprint'>[]): TlsSettings {
   if (tls.fingerprints.length === 0) return tls;
-  return { ...tls, fingerprints: [...new Set([...tls.fingerprints, ...nodes.map(({ fingerprint }) => fingerprint)])] };
+  return { ...tls, fingerprints: unique([...tls.fingerprints, ...nodes.map(({ fingerprint }) => fingerprint)]) };
 }
 
 async function findOtherNodes(connection: ConnectionSettings, knownUrl: string): Promise<Search> {

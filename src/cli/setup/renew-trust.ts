@@ -2,6 +2,7 @@
 
 import type { ConnectionSettings } from '../../config/settings.ts';
 import type { Environment } from '../../config/variables.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { systemClock } from '../../util/time/clock.ts';
 import {
   askHowToTrust,
@@ -30,7 +31,7 @@ export async function renewTrust(ui: Dialog, target: SetupTarget, connection: Co
   if (untrustedNodes.length === 0) return 'trusted';
 
   const savedPins = connection.tls.fingerprints;
-  const presentedFingerprints = [...new Set(nodes.flatMap(({ tls }) => tls.leaf?.fingerprint ?? []))];
+  const presentedFingerprints = unique(nodes.flatMap(({ tls }) => tls.leaf?.fingerprint ?? []));
   const unmatchedPins = savedPins.filter((pin) => !presentedFingerprints.includes(pin));
   for (const node of untrustedNodes) showCertificate(ui, node, unmatchedPins);
   const respondingUrls = nodes.filter(({ tls }) => tls.state !== 'failed').map(({ url }) => url);

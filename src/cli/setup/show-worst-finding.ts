@@ -2,6 +2,7 @@ import type { Settings } from '../../config/settings.ts';
 import { createRuntime } from '../../server/runtime.ts';
 import { runTool } from '../../toolkit/run-tool.ts';
 import { getClusterOverview } from '../../tools/health/get-cluster-overview.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { widthOf, wrapWords } from '../terminal.ts';
 import type { Dialog } from './dialog.ts';
 
@@ -13,7 +14,7 @@ const LEFT_OUT = "This first look leaves out the disks' health and the backups, 
  */
 export async function showWorstFinding(ui: Dialog, settings: Settings): Promise<void> {
   ui.info('Taking a first look at the cluster, without waking its disks.');
-  const skip = [...new Set([...(settings.health.skip ?? []), 'smart', 'storage-content'] as const)];
+  const skip = unique([...(settings.health.skip ?? []), 'smart', 'storage-content'] as const);
   const runtime = createRuntime({ ...settings, backupServers: new Map(), health: { ...settings.health, skip } });
   try {
     const options = { form: 'text', maxChars: settings.maxAnswerChars } as const;

@@ -20,6 +20,7 @@
 import { bySeverity } from '../../findings/priority.ts';
 import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { healthChecks } from '../all-checks.ts';
 import { factDefinitionOf } from '../all-facts.ts';
 import type { Check } from './define-check.ts';
@@ -42,7 +43,7 @@ function perGuestFactsOf(checks: readonly Check[]): readonly FactDefinition<unkn
 /** Returns the facts that these checks require (`needs`) or can use (`also`, `uses`), and their sources. */
 function factsUsedBy(checks: readonly Check[]): readonly FactDefinition<unknown>[] {
   const facts = checks.flatMap(({ needs, also, uses }) => [...needs, ...also, ...uses]).map(factDefinitionOf);
-  return [...new Set(facts.flatMap(withSources))];
+  return unique(facts.flatMap(withSources));
 }
 
 /** Returns the facts that cost requests on each node, but that no critical check needs. */

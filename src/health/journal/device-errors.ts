@@ -42,7 +42,7 @@ export function groupByDevice(faults: readonly Fault[]): readonly DeviceErrors[]
   return [...groups].map(([device, deviceFaults]) => ({
     device,
     faults: deviceFaults,
-    arrays: [...new Set(deviceFaults.flatMap(({ array }) => array ?? []))],
+    arrays: unique(deviceFaults.flatMap(({ array }) => array ?? [])),
     // Take the highest count and not the sum, because one failure is logged as several kinds of fault.
     count: Math.max(...deviceFaults.map(({ count }) => count)),
     first: Math.min(...deviceFaults.map(({ first }) => first)),

@@ -1,11 +1,12 @@
 import { type CheckInfo, shortId } from '../../findings/check.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { healthChecks } from '../all-checks.ts';
 
 /** Formats check ids as ranges, in order of area and number: `Q01-Q05, N02`. */
 export function idRanges(checks: readonly CheckInfo[]): string {
-  const seriesOrder = [...new Set(healthChecks.map(seriesOf))];
+  const seriesOrder = unique(healthChecks.map(seriesOf));
   const seriesRank = (check: CheckInfo): number => seriesOrder.indexOf(seriesOf(check));
-  const sorted = [...new Set(checks)].sort((a, b) => seriesRank(a) - seriesRank(b) || numberOf(a) - numberOf(b));
+  const sorted = unique(checks).sort((a, b) => seriesRank(a) - seriesRank(b) || numberOf(a) - numberOf(b));
   const ranges: CheckInfo[][] = [];
   for (const check of sorted) {
     const previous = ranges.at(-1)?.at(-1);

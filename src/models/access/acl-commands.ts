@@ -10,6 +10,7 @@
 
 import { holds } from '../../api/permissions.ts';
 import { isAudit } from '../../pve/api/privileges.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { shellQuoted } from '../../util/words/shell-word.ts';
 import { userOf } from '../../util/words/user-id.ts';
 import { rolesByPath } from './permission-resolution.ts';
@@ -42,7 +43,7 @@ export function aclLines(role: string, pathNeeds: readonly PathNeed[], facts: To
 }
 
 function concatenate(parts: readonly Commands[]): Commands {
-  return { lines: parts.flatMap(({ lines }) => lines), notes: [...new Set(parts.flatMap(({ notes }) => notes))] };
+  return { lines: parts.flatMap(({ lines }) => lines), notes: unique(parts.flatMap(({ notes }) => notes)) };
 }
 
 /** Grants the role to the token, to its user, or to both. */
@@ -86,7 +87,7 @@ function chooseRoles(
   { acl, permissions }: TokenFacts,
 ): { readonly roles: readonly string[]; readonly caveat?: string } {
   // Below `/`, PVEAuditor is included too, so that the suggested commands can be run in any order.
-  const wanted = path === '/' ? [role] : [...new Set([AUDITOR, role])];
+  const wanted = path === '/' ? [role] : unique([AUDITOR, role]);
 
   // The ACL can't be read, so the inherited roles are unknown. Warn if they give more than auditing.
   if (acl === undefined) {
@@ -101,7 +102,7 @@ function chooseRoles(
   const hasEntryOnPath = grants.some(({ from, group }) => from === path && group === undefined);
   if (!hasEntryOnPath) {
     const inheritedRoles = currentRoles.filter((name) => name !== 'NoAccess');
-    return { roles: [...new Set([...inheritedRoles, ...wanted])] };
+    return { roles: unique([...inheritedRoles, ...wanted]) };
   }
 
   // The new roles add to the existing entry and override nothing, so the extra PVEAuditor is dropped if the entry has it.

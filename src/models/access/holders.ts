@@ -14,6 +14,7 @@ import { isoTime } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import type { AccessData, AccessToken, AccessUser } from '../../pve/access/read-access.ts';
 import type { AclRow } from '../../pve/api/rights.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { isRelevant, LEVEL_RANK, type Level, levelOf, verbsOf } from './access-verbs.ts';
 import { groupEntries, ownEntries } from './acl-entries.ts';
 import { createResolution, NO_ACCESS, normalAclPath, type Resolution, ROOT, type RoleGrant } from './permission-resolution.ts';
@@ -117,7 +118,7 @@ export function rightsOf(facts: AccessFacts, user: AccessUser): readonly Holder[
     // A token with its own roles gets none from its user's groups.
     const groups = rolesFrom === user.user ? user.groups : [];
     const entries = [...ownEntries(facts.acl, rolesFrom), ...groupEntries(facts.acl, groups)];
-    return [...new Set(entries.map((row) => normalAclPath(row.path) ?? row.path))].sort(byText);
+    return unique(entries.map((row) => normalAclPath(row.path) ?? row.path)).sort(byText);
   };
   return principalsOf(user, facts.now).flatMap((principal) =>
     pathsWithEntries(principal).flatMap((path) => holderAt(resolution, principal, path) ?? []),
@@ -204,7 +205,7 @@ function describeGrantSource(principal: string, grants: readonly RoleGrant[]): s
     const viaPool = isViaPool ? `, via pool ${grant.pool}` : '';
     return `${source} on ${grant.from}${pathOnly}${viaPool}`;
   });
-  return [...new Set(words)].join('; ');
+  return unique(words).join('; ');
 }
 
 export function whyUserIsBlocked(user: AccessUser, now: number): string | undefined {

@@ -8,6 +8,7 @@ import { byText } from '../../api/lenient.ts';
 import type { Release } from '../../api/release.ts';
 import { type Effect, effectOf, isAudit } from '../../pve/api/privileges.ts';
 import { type HeldPrivileges, isBelow } from '../../pve/api/rights.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { tokenNameOf, userOf } from '../../util/words/user-id.ts';
 import {
   type Area,
@@ -112,7 +113,7 @@ export function excessOf(permissions: ReadonlyMap<string, HeldPrivileges>, relea
       privilege,
       effect: effectOf(privilege),
       paths: topmost(paths, privilege, permissions),
-      opens: [...new Set(enabledReads.map((read) => read.opens))],
+      opens: unique(enabledReads.map((read) => read.opens)),
       justified: enabledReads.some((read) => read.kind === 'optional'),
     };
   });

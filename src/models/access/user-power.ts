@@ -7,6 +7,7 @@
  */
 
 import type { AccessToken, AccessUser } from '../../pve/access/read-access.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { isRelevant, LEVEL_RANK, type Level, levelOf } from './access-verbs.ts';
 import { groupEntries, ownEntries } from './acl-entries.ts';
 import type { AccessFacts } from './holders.ts';
@@ -19,7 +20,7 @@ import { enabledFactorsOf } from './second-factors.ts';
 export function pathsToCheck({ acl }: AccessFacts, user: AccessUser, token?: AccessToken): readonly string[] {
   const tokenEntries = token === undefined ? [] : ownEntries(acl, token.id);
   const entries = [...ownEntries(acl, user.user), ...groupEntries(acl, user.groups), ...tokenEntries];
-  return [...new Set(['/', ...entries.map((row) => row.path)])];
+  return unique(['/', ...entries.map((row) => row.path)]);
 }
 
 /**

@@ -57,17 +57,15 @@ export async function readUrgentFirst(survey: Survey, preferred: readonly string
   const originals = groups.filter((group) => !isInSyncTarget(group));
   const stopped = originals.filter((group) => seemsStopped(group, now));
   // A group can be in several of these lists. The set keeps it at its first position.
-  return [
-    ...new Set([
-      ...groups.filter(hasFailedVerification),
-      ...groups.filter(hasFailedTask),
-      ...stopped.slice(0, MAX_URGENT_STOPPED),
-      ...preferred.flatMap((key) => byKey.get(key) ?? []),
-      ...stopped,
-      ...originals,
-      ...groups,
-    ]),
-  ];
+  return unique([
+    ...groups.filter(hasFailedVerification),
+    ...groups.filter(hasFailedTask),
+    ...stopped.slice(0, MAX_URGENT_STOPPED),
+    ...preferred.flatMap((key) => byKey.get(key) ?? []),
+    ...stopped,
+    ...originals,
+    ...groups,
+  ]);
 }
 
 /** Whether a group shows no finished backup, or its backups seem to have stopped lately. */

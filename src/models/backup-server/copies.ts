@@ -20,6 +20,7 @@ import { covers, placeText } from '../../pbs/datastores/place.ts';
 import { foundNoDisk, isScheduled, type SyncJob, type TapeJob } from '../../pbs/jobs/job.ts';
 import { groupName } from '../../pbs/snapshots/read-groups.ts';
 import { isUsable, type Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { allowedAge, DEFAULT_ALLOWED_AGE_S } from '../../util/time/schedule.ts';
 import { type CopyRoute, type RouteEnd, syncSourceOf, syncTargetOf } from './copy-routes.ts';
@@ -106,7 +107,7 @@ interface CopyFacts extends KnownGroups {
 export function createCopyFinder(known: KnownGroups, snapshots: ReadonlyMap<ServerGroup, readonly Snapshot[]>): CopyFinder {
   const { routes, groups, tapeJobs } = known;
   const byKey = new Map(groups.map((group) => [groupKey(group), group]));
-  const names = [...new Set(groups.map(groupName))];
+  const names = unique(groups.map(groupName));
   const jobs = [...routes.map(({ job }) => job), ...[...tapeJobs.values()].flat()];
   const filteringJobs = jobs.filter((job) => job.filters.length > 0);
   const verdictsByJob = new Map(filteringJobs.map((job) => [job, filterVerdicts(job.filters, names)]));

@@ -16,6 +16,7 @@ import type { Requirement } from '../../api/requirement.ts';
 import type { Privilege } from '../../pbs/api/endpoints.ts';
 import type { AclEntry, Rights } from '../../pbs/api/rights.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { userOf } from '../../util/words/user-id.ts';
 import { type AUDIT_ROLES, createTokenLines, grantLines, LIST_ACL, removeLine, SUGGESTED_TOKEN } from './token-commands.ts';
 
@@ -166,7 +167,7 @@ function grantCommands(tokenId: string, rights: Rights, revoked: readonly AclEnt
     );
     return [...blockingEntries.map(removeLine), ...pathsToGrant.flatMap((path) => grantLines(tokenId, path, need.role))];
   });
-  return [...new Set(lines)];
+  return unique(lines);
 }
 
 /** Whether a path is inside an area, or above it. */

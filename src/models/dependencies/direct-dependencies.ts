@@ -2,6 +2,7 @@
 
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { snippetsToStart } from '../storage-map/storage-map.ts';
 
 export interface DirectDependencies {
@@ -24,13 +25,13 @@ export interface DirectDependencies {
 export function directDependenciesOf({ node }: Pick<Guest, 'node'>, config: GuestConfig | undefined) {
   if (config === undefined) return { node, storages: [], bridges: [] } satisfies DirectDependencies;
   const volumes = [...config.disks.filter(({ kind }) => kind !== 'unused'), ...snippetsToStart(config)];
-  const storages = [...new Set(volumes.flatMap(({ storage }) => storage ?? []))];
+  const storages = unique(volumes.flatMap(({ storage }) => storage ?? []));
   const disks = config.disks.filter(({ kind }) => kind !== 'unused' && kind !== 'cdrom');
   return {
     node,
     storages,
     mediaStorages: storages.filter((name) => !disks.some(({ storage }) => storage === name)),
-    bridges: [...new Set(config.nics.flatMap(({ bridge }) => bridge ?? []))],
+    bridges: unique(config.nics.flatMap(({ bridge }) => bridge ?? [])),
     hasVlan: config.nics.some(({ vlan, trunks }) => vlan !== undefined || trunks !== undefined),
   } satisfies DirectDependencies;
 }

@@ -15,6 +15,7 @@ import {
   readFirewallAliases,
   type SetLevel,
 } from '../../pve/firewall/read-rules.ts';
+import { unique } from '../../util/collections/unique.ts';
 
 export type Scope = 'dc' | 'guest';
 
@@ -96,9 +97,7 @@ export async function readDatacenterNames(call: Call, rules: readonly FirewallRu
   const listed = await readAliasesAndSets(call, level);
   const { sets = new Set<string>() } = listed.data;
   // Skip the blacklist: it lets nobody in, and can be huge.
-  const wanted = [...new Set([MANAGEMENT, ...referredSets(rules).dc, ...sets])].filter(
-    (name) => sets.has(name) && name !== BLACKLIST,
-  );
+  const wanted = unique([MANAGEMENT, ...referredSets(rules).dc, ...sets]).filter((name) => sets.has(name) && name !== BLACKLIST);
   const contents = await readSets(call, level, wanted.slice(0, MAX_DATACENTER_SETS));
   const limit = limitGaps(wanted.length, MAX_DATACENTER_SETS, 'IP sets');
   return withGaps({ ...listed.data, contents: contents.data }, listed, contents, limit);

@@ -16,6 +16,7 @@ import { type FirewallRule, insertedBy, isForDirection, type SecurityGroup } fro
 import { type Family, parseIpRange } from '../../pve/inventory/ip-ranges.ts';
 import { derive } from '../../util/collections/derive.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { matchAddress, matchRule, matchTraffic, type Packet, sourceInSet } from './match.ts';
 import { type FirewallNames, MANAGEMENT, namesOf, UNREAD_NAMES } from './names.ts';
 import type { PublicUplink } from './reach.ts';
@@ -73,7 +74,7 @@ function openingsOfRule(
     const earlierDrops = earlierRules.filter((other) => other.action !== 'ACCEPT' && isForServices(other));
     // If `DROP SSH` stands above `ACCEPT SSH`, nothing is opened, because the first matching rule wins.
     if (mayBlockEveryone(earlierDrops, services, names)) return [];
-    const ports = [...new Set(services.map(({ port }) => port))];
+    const ports = unique(services.map(({ port }) => port));
     const undoesLimit = otherRules.some((other) => acceptsPortsFromNamedSource(other) && isForServices(other));
     return [{ rule, ports, what, hasExceptions: earlierDrops.length > 0, undoesLimit }];
   });

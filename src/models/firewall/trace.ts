@@ -18,6 +18,7 @@ import { levelEnabled, usesNftables } from '../../pve/firewall/read-rules.ts';
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { type Family, type IpRange, parseIpRange, withoutPrefixLength } from '../../pve/inventory/ip-ranges.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { type Packet, sourceInSet } from './match.ts';
 import type { FirewallNames, RawSetEntry } from './names.ts';
 import { nodeRules } from './node-rules.ts';
@@ -160,7 +161,7 @@ function nodeNicsToTrace(
 }
 
 function sourceAddressesOf(sender: GuestFirewall | undefined, family: Family): readonly string[] {
-  return sender === undefined ? [] : [...new Set(usableNics(sender).flatMap((nic) => addressesOf(sender, nic, family)))];
+  return sender === undefined ? [] : unique(usableNics(sender).flatMap((nic) => addressesOf(sender, nic, family)));
 }
 
 /** IPv4, unless both ends are known to have only IPv6. */

@@ -24,6 +24,7 @@ import type { MetricsTarget } from '../../pve/metrics/read-metrics.ts';
 import { nodeAt } from '../../pve/tasks/guest-moves.ts';
 import { movesData } from '../../pve/tasks/task-types.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
 import type { Period } from '../../util/time/period.ts';
 import { linesAboutGuest } from '../related-lines/guest-lines.ts';
@@ -139,7 +140,7 @@ async function readLines(
   const mayUseOtherStorages = mayHaveHostPaths || mayHaveMovedData;
   const relevantNodeLines = mayUseOtherStorages ? nodeLines : nodeLines.filter((group) => !namesStorage(group));
   // The guest's problems come first, then the node's, and then the guest's other lines.
-  const lines = [...new Set([...problemLinesIn(guestLines), ...problemLinesIn(relevantNodeLines), ...guestLines])];
+  const lines = unique([...problemLinesIn(guestLines), ...problemLinesIn(relevantNodeLines), ...guestLines]);
   return withGaps({ lines, chronic }, deniedAsHidden(configReading, "the guest's configuration"));
 }
 

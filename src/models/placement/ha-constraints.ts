@@ -9,6 +9,7 @@
 import { byText } from '../../api/lenient.ts';
 import type { HaOverview, HaResource, HaRule, NodeAffinityRule } from '../../pve/ha/read-ha.ts';
 import type { Node } from '../../pve/inventory/inventory.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { isUnknownRule, ruleStatus } from './rule-status.ts';
 
 export interface NodeRule {
@@ -125,7 +126,7 @@ function mayBind({ resources }: HaRule, bundle: readonly string[]): boolean {
 function bundlesOf(rules: readonly HaRule[]): ReadonlyMap<string, readonly string[]> {
   const bundles = new Map<string, readonly string[]>();
   for (const { resources } of rules) {
-    const merged = [...new Set(resources.flatMap((sid) => bundles.get(sid) ?? sid))].sort(byText);
+    const merged = unique(resources.flatMap((sid) => bundles.get(sid) ?? sid)).sort(byText);
     for (const sid of merged) bundles.set(sid, merged);
   }
   return bundles;

@@ -10,6 +10,7 @@ import { haRequestBehind, mayBeRunByHa } from '../../pve/tasks/read-ha-tasks.ts'
 import { FAILURES, newestTaskFirst, readClusterTasks, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { findStrayGuests, type HaReview } from './ha-review.ts';
 
@@ -71,7 +72,7 @@ export function movesText(moves: readonly Move[], nowMs: number): string {
   const failedCount = moves.filter(({ task }) => FAILURES.includes(task.state)).length;
   const count = `${counted(moves.length, 'migration')}${failedCount === 0 ? '' : ` (${failedCount} failed)`}`;
   const byWhom = [...groupBy(moves, ({ askedBy }) => askedBy)].map(([user, userMoves]) => {
-    const sources = inSentence([...new Set(userMoves.map(({ task }) => task.node))], 'or');
+    const sources = inSentence(unique(userMoves.map(({ task }) => task.node)), 'or');
     return `${userMoves.length} from ${sources} ${user === undefined ? 'by HA itself or ha-manager' : `asked for by ${user}`}`;
   });
   return `${count}, the last ${formatAge(moves[0]?.task.start ?? 0, nowMs)}: ${byWhom.join('; ')}`;

@@ -5,6 +5,7 @@ import { shortList, totalSize } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
+import { unique } from '../../util/collections/unique.ts';
 import type { Host, Model } from './model.ts';
 import { clusterWithout, moveOptions } from './move-options.ts';
 import { predictRecovery, type Recovery } from './node-loss.ts';
@@ -182,5 +183,5 @@ function offlineMode(guest: Guest): string {
 }
 
 function topicsOf(obstacles: readonly Obstacle[], way: Way, verdict: MoveVerdict): string {
-  return [...new Set(obstacles.filter((obstacle) => obstacle[way] === verdict).map(({ what }) => what))].join(', ');
+  return unique(obstacles.filter((obstacle) => obstacle[way] === verdict).map(({ what }) => what)).join(', ');
 }

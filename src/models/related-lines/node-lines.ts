@@ -12,7 +12,7 @@ import type { Digest, LineGroup } from '../../logs/digest.ts';
 import { beginsOrEndsIn, problemLinesIn } from '../../logs/digest-lines.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
-import { uniqueBy } from '../../util/collections/unique.ts';
+import { unique, uniqueBy } from '../../util/collections/unique.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import { lengthOf, type Period, widened } from '../../util/time/period.ts';
 
@@ -51,7 +51,7 @@ export function linesAtTheTime(nodeLines: readonly LineGroup[], times: readonly 
   const shortTimes = times.filter((time) => lengthOf(time) <= MAX_SHORT_PERIOD_SECONDS);
   const faults = nodeLines.filter((group) => isSeriousFault(group) && widenedTimes.some((time) => wasLoggedIn(group, time)));
   const others = problemLinesIn(nodeLines).filter((group) => shortTimes.some((time) => beginsOrEndsIn(group, time)));
-  return [...new Set([...faults, ...others])];
+  return unique([...faults, ...others]);
 }
 
 function isSeriousFault({ fault, level }: LineGroup): boolean {

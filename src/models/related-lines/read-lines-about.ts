@@ -6,7 +6,7 @@ import { complaintsIn, lineText } from '../../logs/digest-lines.ts';
 import { faultTypeOf } from '../../logs/faults.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type NodeDigest, readLastDayDigests } from '../../pve/logs/read-digest.ts';
-import { uniqueBy } from '../../util/collections/unique.ts';
+import { unique, uniqueBy } from '../../util/collections/unique.ts';
 import { anyOf, wholeNamePattern } from './guest-patterns.ts';
 
 const MAX_NODES = 2;
@@ -39,7 +39,7 @@ export async function readLinesAbout(
   nodes: readonly string[],
   ...topics: readonly Topic[]
 ): Promise<Reading<readonly PickedLine[]>> {
-  const digests = await readLastDayDigests(call, [...new Set(nodes)].slice(0, MAX_NODES));
+  const digests = await readLastDayDigests(call, unique(nodes).slice(0, MAX_NODES));
   const lines = pickLines(digests.data, (digest) =>
     topics
       .map((topic) => digest.linesAbout((group) => isAbout(group, topic)))

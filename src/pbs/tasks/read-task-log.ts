@@ -3,6 +3,7 @@ import { fanOut } from '../../api/fan-out.ts';
 import { intOf, rowsOf, textOf } from '../../api/lenient.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { excerptText, type LogLine } from '../../logs/log-excerpt.ts';
+import { unique } from '../../util/collections/unique.ts';
 import type { ServerCall } from '../api/call.ts';
 import { reasonsIn, taskExcerpt } from './reasons.ts';
 
@@ -53,7 +54,7 @@ export async function readLog(call: ServerCall, upid: string): Promise<TaskLog |
 export async function readLogs(call: ServerCall, upids: readonly string[]): Promise<Reading<ReadonlyMap<string, TaskLog>>> {
   const { results, gaps } = await fanOut(
     call,
-    [...new Set(upids)],
+    unique(upids),
     () => ({}),
     (upid) => readLog(call, upid),
   );

@@ -5,6 +5,7 @@ import { hiddenGaps } from '../../api/make-gaps.ts';
 import { gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
+import { unique } from '../../util/collections/unique.ts';
 import type { Call } from '../api/call.ts';
 import { type AclRow, parseAcl, parseRoles } from '../api/rights.ts';
 import { userIdOf } from '../api/user-ids.ts';
@@ -65,7 +66,7 @@ function withMembers(users: readonly AccessUser[], groups: readonly AccessGroup[
   const byMember = groupBy(memberships, ({ member }) => member);
   return users.map((user) => {
     const fromGroupList = (byMember.get(user.user) ?? []).map(({ group }) => group);
-    return { ...user, groups: [...new Set([...user.groups, ...fromGroupList])].sort(byText) };
+    return { ...user, groups: unique([...user.groups, ...fromGroupList]).sort(byText) };
   });
 }
 
@@ -169,7 +170,7 @@ export function parseTfa(data: unknown) {
         {
           user: cleanText(user),
           /** Enabled factor types: `totp`, `webauthn`, `recovery`, ... */
-          enabled: [...new Set(enabledFactors.map((entry) => textOf(entry['type']) ?? 'unknown'))].sort(byText),
+          enabled: unique(enabledFactors.map((entry) => textOf(entry['type']) ?? 'unknown')).sort(byText),
         },
       ];
     })

@@ -25,6 +25,7 @@ import { textOf } from '../../api/lenient.ts';
 import type { Blocking, Clearance, Gate, GateContext, GateReader, GateRequest } from '../../api/product.ts';
 import { SLOTS } from '../../api/workers/limiter.ts';
 import { clearingStep } from '../../api/workers/unblocking.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { onlyWith, phrase, variable, type Words } from '../../util/words/phrase.ts';
 import { blockingOf, isLargeListing, resourcesOf } from './blocking.ts';
 import { whyCephBlocks } from './ceph-signs.ts';
@@ -207,7 +208,7 @@ export function lostError(
   lost: readonly UnboundedRequest[],
   sign: WouldHang['sign'] = 'lost request',
 ): WouldHang {
-  const what = [...new Set(lost.map(({ detail }) => textOf(detail['what'])))].join(' and ');
+  const what = unique(lost.map(({ detail }) => textOf(detail['what']))).join(' and ');
   const since = isoTime(Math.min(...lost.map(({ sentAt }) => sentAt)) / 1000) ?? '';
   const name = variable('node', node);
   const willRetry = lost.length < SLOTS && lost[0]?.status === 'timed out';

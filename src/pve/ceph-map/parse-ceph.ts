@@ -55,7 +55,7 @@ export function parseCephStatus(data: unknown) {
     health: textOf(health['status']) ?? 'unknown',
     checks: [...laggyChecks(mdsNamesInState('up:active(laggy or crashed)')), ...parseChecks(health)],
     fsid: textOf(response['fsid']),
-    monitors: [...new Set([...rowsOf(monmap['mons']).flatMap((row) => textOf(row['name']) ?? []), ...quorumNames])].sort(
+    monitors: unique([...rowsOf(monmap['mons']).flatMap((row) => textOf(row['name']) ?? []), ...quorumNames]).sort(
       compareNatural,
     ),
     /** For example, `10.0.0.1:6789/0`. */

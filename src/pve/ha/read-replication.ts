@@ -9,6 +9,7 @@ import type { Recovery } from '../../logs/cluster-log.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { longestPause } from '../../util/time/schedule.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, onlineNodes } from '../inventory/inventory.ts';
@@ -168,7 +169,7 @@ async function readStates(call: Call, nodes: readonly string[], jobs: readonly R
     const { data, clockOffset, at } = await call.get('/nodes/{node}/replication', { node }, { guest });
     return { node, rows: listOf(data, 'replication jobs'), clockOffset, at };
   };
-  const guestsOn = (node: string) => [...new Set(jobs.flatMap(({ source, vmid }) => (source === node ? (vmid ?? []) : [])))];
+  const guestsOn = (node: string) => unique(jobs.flatMap(({ source, vmid }) => (source === node ? (vmid ?? []) : [])));
   const perNode = await eachNode(call, nodes, (_, node) =>
     read(node).catch((thrown: unknown) => {
       if (toApiError(thrown).kind !== 'forbidden' || guestsOn(node).length === 0) throw thrown;

@@ -7,6 +7,7 @@ import { shortList } from '../../answer/units.ts';
 import type { JournalEntry } from '../../logs/journal-entry.ts';
 import { compilePattern } from '../../logs/pattern.ts';
 import { servicesOf } from '../../logs/service-programs.ts';
+import { unique } from '../../util/collections/unique.ts';
 import type { LineFilter, ShownOf } from './line-filters.ts';
 
 const UNIT_SUFFIX = /\.(?:service|scope|(?:auto)?mount|timer|socket|target|slice|swap|path|device)$/;
@@ -87,7 +88,9 @@ async function compileGlob(glob: string): Promise<(name: string) => boolean> {
 /** Returns the notes for a search in which the service matched no line. They suggest the programs that did log. */
 export function noServiceNotes(programs: Iterable<string>): readonly string[] {
   // List only short, plain names: a program chooses its own name, and a note isn't fenced off as untrusted text.
-  const names = [...new Set(programs)].filter((name) => /^[\w./@-]{1,24}$/.test(name)).sort();
+  const names = unique(programs)
+    .filter((name) => /^[\w./@-]{1,24}$/.test(name))
+    .sort();
   return [
     'No line is from that service. service= takes literal names and globs, such as pve*,corosync, but no regular expression.',
     ...(names.length === 0 ? [] : [`Other values for service=: ${shortList(names, MAX_PROGRAMS)}.`]),

@@ -2,6 +2,7 @@ import { attempt } from '../../api/attempt.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { boolOf, listOf, numberOf, textOf } from '../../api/lenient.ts';
 import { coverageOf, type Reading, withGaps } from '../../api/reading.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import { type Call, createCall } from '../api/call.ts';
 import { WouldHang } from '../api/hang-gate.ts';
@@ -48,7 +49,7 @@ export async function readVerifiedState(
 ): Promise<Reading<LiveState>> {
   const assignments = assignNodes(storages, inventory);
   const nodesWithStuckStatd = new Set<string>();
-  const perNode = await eachNode(call, [...new Set(assignments.map(({ node }) => node))], (_, node) =>
+  const perNode = await eachNode(call, unique(assignments.map(({ node }) => node)), (_, node) =>
     readStorageStates(call, node).catch((thrown: unknown) => {
       // Note if we held the request back because of pvestatd. The gap that the error becomes doesn't say so.
       if (thrown instanceof WouldHang && thrown.sign === 'pvestatd') nodesWithStuckStatd.add(node);

@@ -7,6 +7,7 @@ import { shortList } from '../../answer/units.ts';
 import { messageOf, plainWordsOf, shortenError } from '../../logs/error-line.ts';
 import { shapeOf } from '../../logs/log-excerpt.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import type { Words } from '../../util/words/phrase.ts';
 import { labelled } from '../inventory/guest-names.ts';
@@ -57,7 +58,7 @@ export function explainFailure(lines: readonly LogLine[], { state, status }: End
   return {
     reason: reason && shortenError(reason, MAX_REASON_CHARS),
     stopsAt: hasDied ? lastMessage(texts) : undefined,
-    explanations: [...new Set(reasons.flatMap((text) => explanationOf(text) ?? []))],
+    explanations: unique(reasons.flatMap((text) => explanationOf(text) ?? [])),
   };
 }
 

@@ -8,6 +8,7 @@ import { priorityOf } from '../../answer/priority.ts';
 import { formatTime, inSentence, shortList } from '../../answer/units.ts';
 import type { TokenAccess } from '../../models/access/token-access.ts';
 import type { AreaAccess, ReadAccess } from '../../models/access/token-areas.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { opening } from '../common/first-lines.ts';
 
 /** Formats an expiry date as `never`, or as an absolute and a relative time; undefined if it isn't reported. */
@@ -22,7 +23,7 @@ export function missingText(reads: readonly ReadAccess[]): readonly string[] {
     const missingOn = held === 'except' ? paths : [read.on];
     return missingOn.map((path) => `${privilege} on ${path}`);
   });
-  return [...new Set(texts)];
+  return unique(texts);
 }
 
 export const BACKUPS_BY_LOGS =
@@ -45,7 +46,7 @@ export function reachText(area: AreaAccess): string | undefined {
   });
   if (area.isByLogs) words.push(BACKUPS_BY_LOGS);
   if (area.isOwnPackagesOnly) words.push("only Proxmox VE's own packages");
-  return words.length === 0 ? undefined : [...new Set(words)].join('; ');
+  return words.length === 0 ? undefined : unique(words).join('; ');
 }
 
 export function pathsText(paths: readonly string[]): string {

@@ -18,7 +18,7 @@ import { unreadServerCheck } from '../../health/backup-server/unread-server.ts';
 import type { Reports } from '../../models/backup-server/read-reports.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import { uniqueBy } from '../../util/collections/unique.ts';
+import { unique, uniqueBy } from '../../util/collections/unique.ts';
 
 export const findingsTable = table({
   severity: text(SEVERITIES.join(', ')),
@@ -117,7 +117,7 @@ function cellsOf(problems: ObjectProblems, hasSeveralServers: boolean, naming: N
   const nameFindings = (others: readonly RankedFinding[]): readonly string[] | undefined =>
     nonEmpty(
       [...groupBy(others, ({ check }) => check)].flatMap(([check, sameCheck]) =>
-        naming.findings(check, [...new Set(sameCheck.map(({ finding }) => naming.object(finding.on)))]),
+        naming.findings(check, unique(sameCheck.map(({ finding }) => naming.object(finding.on)))),
       ),
     );
   return {

@@ -14,6 +14,7 @@ import { readRights } from '../../pbs/api/rights.ts';
 import { aclPathOf } from '../../pbs/datastores/place.ts';
 import { readDatastoreNames } from '../../pbs/datastores/read-datastores.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
 import { userOf } from '../../util/words/user-id.ts';
@@ -72,7 +73,7 @@ function adviceText({ kind, hint = '' }: ApiError): string | undefined {
 /** What to do about the servers that couldn't be read. */
 export async function readFailureNotes(chosen: readonly ServerCall[]): Promise<readonly string[]> {
   const errors = await Promise.all(chosen.map(readFailureOf));
-  return [...new Set(errors.flatMap((error) => (error && adviceText(error)) ?? []))];
+  return unique(errors.flatMap((error) => (error && adviceText(error)) ?? []));
 }
 
 /** Returns the error with which a server's first reads fail, if they do. */

@@ -1,5 +1,6 @@
 import { inSentence } from '../../answer/units.ts';
 import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
+import { unique } from '../../util/collections/unique.ts';
 
 /**
  * Warns that a bad chunk may affect other backup groups too. The server doesn't report which, and marking them all as
@@ -8,7 +9,7 @@ import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
 export function sharedChunkNotes(verdicts: readonly GroupVerdict[]): readonly string[] {
   // A damaged snapshot that counts as finished has a readable manifest, so its damage is in a chunk.
   const withBadChunk = verdicts.filter(({ damaged }) => damaged.some(({ finished }) => finished));
-  const datastores = [...new Set(withBadChunk.map(({ group }) => group.datastore))];
+  const datastores = unique(withBadChunk.map(({ group }) => group.datastore));
   if (datastores.length === 0) return [];
   return [
     `Groups share chunks, so others, such as a clone's, may be damaged too: verify all of ${inSentence(datastores)} without skipping verified snapshots.`,

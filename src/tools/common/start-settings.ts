@@ -2,6 +2,7 @@
 
 import { claimedDevices } from '../../pve/guests/claimed-devices.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { unique } from '../../util/collections/unique.ts';
 
 const START_KEYS = {
   lxc: ['hookscript', 'unprivileged', 'features', 'ostype'],
@@ -17,7 +18,9 @@ export function startSettings(config: GuestConfig): readonly string[] {
   const hostDisks = disks.filter(({ volume }) => volume.startsWith('/') || volume === 'cdrom');
   const mountPoints = disks.filter(({ kind }) => kind === 'mount');
   const formatSettings = (keys: readonly string[]): readonly string[] =>
-    [...new Set(keys)].filter((key) => values.has(key)).map((key) => `${key}: ${values.get(key)}`);
+    unique(keys)
+      .filter((key) => values.has(key))
+      .map((key) => `${key}: ${values.get(key)}`);
   const isHook = ({ key }: { readonly key: string }): boolean => key.startsWith('lxc.hook');
   const hooksFirst = [...rawLines.filter(isHook), ...rawLines.filter((line) => !isHook(line))];
   return [

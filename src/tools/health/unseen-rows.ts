@@ -10,6 +10,7 @@ import { hidesProblem } from '../../health/run/check-gaps.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { sparesGuests, whollyMissingThenSevereFirst } from './gap-sentences.ts';
 
 export function checkGapRows({ checkGaps }: Pick<HealthVerdict, 'checkGaps'>) {
@@ -25,7 +26,7 @@ function causeOf({ missingPrivilege, why }: CheckGap): string {
 function toRow(sameCause: readonly [CheckGap, ...CheckGap[]]) {
   const [firstGap] = sameCause;
   const { missingPrivilege, why } = firstGap;
-  const distinct = (pick: (gap: CheckGap) => string | readonly string[]) => nonEmpty([...new Set(sameCause.flatMap(pick))]);
+  const distinct = (pick: (gap: CheckGap) => string | readonly string[]) => nonEmpty(unique(sameCause.flatMap(pick)));
   const hasUnexpectedGap = sameCause.some((gap) => isUnexpectedGap(gap));
   return {
     what: distinct(({ what = [] }) => what),

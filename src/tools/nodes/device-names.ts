@@ -1,6 +1,7 @@
 import { type ClaimedDevice, hostAddressOf } from '../../pve/guests/claimed-devices.ts';
 import { type PciDevice, pciDevicesAt, type UsbDevice } from '../../pve/hardware/read-hardware.ts';
 import type { MappingEntry } from '../../pve/nodes/read-mappings.ts';
+import { unique } from '../../util/collections/unique.ts';
 
 /** The known devices on a guest's node. */
 export interface KnownDevices {
@@ -18,7 +19,7 @@ export function deviceName(claim: ClaimedDevice, node: string, known: KnownDevic
   const entries = known.mappings.filter((m) => m.id === mapping && m.node === node);
   const addresses = mapping === undefined ? [hostAddressOf(claim)] : entries.flatMap((entry) => entry.path ?? entry.ids ?? []);
   const names = addresses.flatMap((address) => lookUpName(key, address, known) ?? []);
-  if (names.length > 0) return [...new Set(names)].join(', ');
+  if (names.length > 0) return unique(names).join(', ');
   const isRawPciAddress = key.startsWith('hostpci') && mapping === undefined;
   return isRawPciAddress && known.pci.length > 0 ? `not found on ${node}` : entries[0]?.comment;
 }

@@ -4,6 +4,7 @@ import { whyUnusable } from '../../models/backups/backup-flaws.ts';
 import type { BackupCopy } from '../../models/backups/copy.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { unique } from '../../util/collections/unique.ts';
 
 export const backupColumns = {
   vmid: int(),
@@ -39,7 +40,7 @@ export function backupsByGuest(
       backups: finished.length,
       newest: finished[0]?.time,
       newest_size: finished[0]?.size,
-      storages: [...new Set(newestFirst.map(({ storage }) => storage))].sort(),
+      storages: unique(newestFirst.map(({ storage }) => storage)).sort(),
       issues: nonEmpty(flaws),
       protected: newestFirst.filter((backup) => backup.protected === true).length || undefined,
     };

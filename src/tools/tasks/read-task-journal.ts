@@ -12,6 +12,7 @@ import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
 import type { Involved } from '../../pve/tasks/involved.ts';
 import { type Task, type TaskList, timeOfTask } from '../../pve/tasks/read-tasks.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { FailedTask } from './read-lock-holder.ts';
 
@@ -31,7 +32,7 @@ export async function readTaskJournal(
   nodeTasks: TaskList | undefined,
 ): Promise<Reading<string | undefined>> {
   if (call.journal !== 'allowed' || guests.length === 0 || start < call.now() / 1000 - DAY) return NOT_ASKED;
-  const nodes = [...new Set([target, node])].filter((name) => isOnline(inventory.nodes, name));
+  const nodes = unique([target, node]).filter((name) => isOnline(inventory.nodes, name));
   // A digest is a node's journal, with similar lines grouped.
   const digests = await readLastDayDigests(call, nodes);
   // Most failures are explained without the journal, so a missing privilege isn't reported as a gap.

@@ -11,6 +11,7 @@ import {
   type JournalEvent,
   type TimelineEvent,
 } from '../../models/incidents/timeline.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 
 /** Nodes that go down together log their last lines, or boot, within this time. */
@@ -29,7 +30,7 @@ function wentDownAt({ lastSeen, time }: BootEvent): number {
 }
 
 function nodesOf(boots: readonly BootEvent[]): readonly string[] {
-  return [...new Set(boots.flatMap(({ node }) => node ?? []))];
+  return unique(boots.flatMap(({ node }) => node ?? []));
 }
 
 function wentDownTogether(a: BootEvent, b: BootEvent): boolean {

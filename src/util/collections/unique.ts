@@ -1,7 +1,7 @@
 import { groupBy } from './group-by.ts';
 
 /** Each item once, in the order of their first appearance. */
-export function unique<T>(items: readonly T[]): readonly T[] {
+export function unique<T>(items: Iterable<T>): T[] {
   return [...new Set(items)];
 }
 

@@ -5,6 +5,7 @@ import type { GuestConfig } from '../../../pve/guests/read-guest-config.ts';
 import { isActive } from '../../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../../pve/inventory/inventory.ts';
 import type { NodeCpu } from '../../../pve/nodes/read-node-cpu.ts';
+import { unique } from '../../../util/collections/unique.ts';
 import type { Model } from '../model.ts';
 
 /** What each level needs besides the flag that `cpu.ts` tells the higher ones by. All but plain v2 include AES. */
@@ -34,7 +35,7 @@ export function requiredFlags({ values }: GuestConfig): readonly string[] {
   if (type === 'host' || values.get('kvm') === '0') return [];
   const switches = cpu.get('flags')?.split(';') ?? [];
   const ofLevel = (FLAGS_OF_LEVEL.get(type) ?? []).filter((flag) => !switches.includes(`-${flag}`));
-  return [...new Set([...ofLevel, ...switches.flatMap((flag) => LINUX_NAMES.get(flag) ?? [])])];
+  return unique([...ofLevel, ...switches.flatMap((flag) => LINUX_NAMES.get(flag) ?? [])]);
 }
 
 /**

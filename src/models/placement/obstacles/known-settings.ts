@@ -4,6 +4,7 @@
  */
 
 import type { GuestConfig } from '../../../pve/guests/read-guest-config.ts';
+import { unique } from '../../../util/collections/unique.ts';
 
 const words = (text: string): readonly string[] => text.trim().split(/\s+/);
 
@@ -48,5 +49,5 @@ const PORTABLE_RAW_KEY =
 
 export function unknownSettings({ type, values, rawLines }: GuestConfig): readonly string[] {
   const keys = [...values.keys()].filter((key) => !KEY_PATTERNS[type].test(key));
-  return [...new Set([...keys, ...rawLines.map(({ key }) => key).filter((key) => !PORTABLE_RAW_KEY.test(key))])];
+  return unique([...keys, ...rawLines.map(({ key }) => key).filter((key) => !PORTABLE_RAW_KEY.test(key))]);
 }

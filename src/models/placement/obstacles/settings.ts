@@ -16,6 +16,7 @@ import type { ClaimedDevice } from '../../../pve/guests/claimed-devices.ts';
 import { isActive } from '../../../pve/inventory/guest-state.ts';
 import type { MappingEntry } from '../../../pve/nodes/read-mappings.ts';
 import { storageAt } from '../../../pve/storage/read-storage.ts';
+import { unique } from '../../../util/collections/unique.ts';
 import { entriesOfDevice } from '../device-mappings.ts';
 import { describeIfAny, type Evidence, evidencePerItem, type Rule, type RuleTest } from '../verdict.ts';
 import { passesHostCpu } from './cpu.ts';
@@ -163,7 +164,7 @@ function canMigrateClipboard({ config, model }: ParsedGuest): 'yes' | 'no' | 'un
 /** Finds the hook script and cloud-init files that aren't known to be on shared storage. */
 function localSnippets(parsed: ParsedGuest): string | undefined {
   const local = parsed.snippets.filter(({ storage }) => parsed.model.storages.get(storage)?.shared !== true);
-  const keys = [...new Set(local.map(({ key }) => key))];
+  const keys = unique(local.map(({ key }) => key));
   return describeIfAny(keys, () => `${keys.join(', ')}: not on shared storage, so the file must also exist on the target`);
 }
 

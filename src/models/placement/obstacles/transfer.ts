@@ -15,6 +15,7 @@ import { atLeast } from '../../../api/release.ts';
 import type { StorageRow } from '../../../pve/inventory/inventory.ts';
 import { LUN_PLUGINS } from '../../../pve/inventory/storage-kinds.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
+import { unique } from '../../../util/collections/unique.ts';
 import { contentOf } from '../../storage/unusable-storage.ts';
 import { worstWriteStop } from '../../storage/write-stop.ts';
 import { MOVE_VERDICT_RANK, type MoveVerdict } from '../verdict.ts';
@@ -146,7 +147,7 @@ function judgeWithoutKnownReceiver(
   volumes: readonly Volume[],
   candidates: readonly StorageRow[],
 ): NoReceiver {
-  const types = inSentence([...new Set(candidates.map(({ plugin = 'unknown' }) => plugin))], 'or');
+  const types = inSentence(unique(candidates.map(({ plugin = 'unknown' }) => plugin)), 'or');
   const route = `from ${volumes[0]?.storageFacts?.plugin} to ${types} on ${host.node}`;
   if (candidates.every((row) => receivesAll(row, volumes, parsed) === 'no'))
     return { verdict: 'no', detail: `${volumeNames(volumes)} can't be copied ${route}; backup and restore works` };
