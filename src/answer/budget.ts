@@ -1,4 +1,5 @@
 /** Decides how much of an answer fits into its character limit. */
+import { sum } from 'd3-array';
 
 /** The usual values of `Part.weight`. */
 export const WEIGHT = { pagedTable: 4, section: 3, gaps: 2, notes: 1 } as const;
@@ -58,7 +59,7 @@ export function fitToBudget<T extends { readonly text: string }>(
     const draft = compose(shown);
     const excess = draft.text.length - maxChars;
     if (excess <= 0 || attempt === MAX_ATTEMPTS) return draft;
-    const used = parts.reduce((sum, part, index) => sum + sizeOf(part, shown[index] ?? 0), 0);
+    const used = sum(parts, (part, index) => sizeOf(part, shown[index] ?? 0));
     room = Math.min(room, used) - excess;
   }
 }
@@ -85,7 +86,7 @@ function unitsThatFit(part: Part, room: number): number {
 }
 
 function sizeOf(part: Part, shown: number): number {
-  const units = part.sizes.slice(0, shown).reduce((sum, size) => sum + size, 0);
+  const units = sum(part.sizes.slice(0, shown));
   return part.fixedChars + units + (shown < part.units ? part.noticeChars(shown) : 0);
 }
 
@@ -106,11 +107,11 @@ interface Claim {
  */
 export function allocate(room: number, claims: readonly Claim[]): number[] {
   const grants = claims.map((claim) => claim.min);
-  let left = Math.max(0, room - grants.reduce((sum, min) => sum + min, 0));
+  let left = Math.max(0, room - sum(grants));
   const smallestFirst = claims
     .map((claim, index) => ({ index, extra: Math.max(0, claim.full - claim.min), weight: claim.weight }))
     .sort((a, b) => a.extra / a.weight - b.extra / b.weight || a.index - b.index);
-  let weights = smallestFirst.reduce((sum, { weight }) => sum + weight, 0);
+  let weights = sum(smallestFirst, ({ weight }) => weight);
   for (const { index, extra, weight } of smallestFirst) {
     const share = Math.min(extra, Math.floor((left * weight) / weights));
     grants[index] = (grants[index] ?? 0) + share;

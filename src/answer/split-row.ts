@@ -1,5 +1,6 @@
 /** Splits a row that no page can hold into pieces, each of which is a row again. */
 
+import { sum } from 'd3-array';
 import { TOO_LONG } from '../util/words/cut.ts';
 import { allocate } from './budget.ts';
 import type { NamedColumn, Row } from './sections.ts';
@@ -18,7 +19,7 @@ export function splitRow(row: Row, columns: readonly NamedColumn[], room: number
   const cells = columns
     .map(([name, { from, whole }]) => ({ key: from ?? name, isIndivisible: whole === true, value: row[from ?? name] }))
     .filter(({ value }) => !isAbsent(value));
-  const overhead = cells.reduce((sum, { key }) => sum + key.length + CELL_OVERHEAD, 0);
+  const overhead = sum(cells, ({ key }) => key.length + CELL_OVERHEAD);
   const grants = allocate(
     room - overhead,
     cells.map(({ value }) => ({ min: 0, full: sizeOf(value), weight: 1 })),

@@ -1,5 +1,5 @@
+import { sum } from 'd3-array';
 import { expect, onTestFinished, test } from 'vitest';
-import { sum } from '../../src/answer/units.ts';
 import { loginRows } from '../support/logins.ts';
 import { openRecording } from './open-recording.ts';
 import { readDataFile } from './recording-set.ts';

@@ -17,6 +17,7 @@
  * A *fact* is one such kind of data, and its *sources* are the facts that it depends on.
  */
 
+import { sum } from 'd3-array';
 import { bySeverity } from '../../findings/priority.ts';
 import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
@@ -58,7 +59,7 @@ function nonCriticalNodeFacts(): readonly FactDefinition<unknown>[] {
 
 /** Returns how many requests these facts take for one guest. */
 function costPerGuest(facts: readonly FactDefinition<unknown>[]): number {
-  return facts.reduce((sum, fact) => sum + (fact.requestsPerGuest ?? 0), 0);
+  return sum(facts, (fact) => fact.requestsPerGuest);
 }
 
 /** Maximum number of requests per guest for these checks. */

@@ -10,7 +10,8 @@
  * If that run counted nothing, no loss is reported. A *group* holds one guest's backups.
  */
 
-import { shortList, sum } from '../../answer/units.ts';
+import { sum } from 'd3-array';
+import { shortList } from '../../answer/units.ts';
 import { problemGaps } from '../../api/make-gaps.ts';
 import { type Gaps, mergeGaps } from '../../api/reading.ts';
 import { onServer } from '../../pbs/api/call.ts';
@@ -64,7 +65,7 @@ function detectLoss(store: Datastore, server: ListedServer, counted: number | un
   if (counted === undefined || emptyNamespaces.length === 0) return undefined;
   // Estimate the index files, by assuming that each of a group's snapshots has as many as its newest, and at least one.
   const groups = groupsWithBackups(store.datastore, server);
-  const left = sum(groups.map(({ count: snapshotCount, indexFiles = 1 }) => snapshotCount * Math.max(1, indexFiles)));
+  const left = sum(groups, ({ count: snapshotCount, indexFiles = 1 }) => snapshotCount * Math.max(1, indexFiles));
   const isAclUnreadable = server.rights.ownAcl === undefined;
   return left < counted * MIN_SHARE_LEFT ? { counted, left, emptyNamespaces, mayBeHidden: isAclUnreadable } : undefined;
 }

@@ -1,3 +1,4 @@
+import { sum } from 'd3-array';
 import { byText } from '../../api/lenient.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { type BackupCopy, type CreationTimes, countOfCopies, type GuestId, isCopyOf } from './copy.ts';
@@ -43,7 +44,7 @@ export function groupOrphans(orphans: readonly BackupCopy[], taken: ReadonlySet<
         storage: newest.storage,
         count: countOfCopies(group),
         newest,
-        size: sizes.length === 0 ? undefined : sizes.reduce((sum, size) => sum + size, 0),
+        size: sizes.length === 0 ? undefined : sum(sizes),
         protectedCount: group.filter((copy) => copy.protected === true).length,
         numberReused: taken.has(newest.vmid),
       };

@@ -3,7 +3,7 @@
  * active, so each absence is a gap in its metrics.
  */
 
-import { sum } from '../../answer/units.ts';
+import { sum } from 'd3-array';
 import { intervalsOf, type Point } from '../../pve/metrics/read-metrics.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { lengthOf, type Period } from '../../util/time/period.ts';
@@ -65,5 +65,5 @@ export function secondsAbsent(storagePoints: readonly Point[]): number {
 }
 
 function totalSeconds(intervals: readonly Period[]): number {
-  return sum(intervals.map(lengthOf));
+  return sum(intervals, lengthOf);
 }

@@ -1,5 +1,6 @@
 /** Converts the limits in a guest's configuration to the units of its metrics. */
 
+import { sum } from 'd3-array';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import { type GuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
@@ -53,5 +54,5 @@ function cpuCeilings(config: GuestConfig, cpus: number | undefined): readonly Ce
 /** The size of a set such as `0,4-7`. */
 function countCores(set: string): number {
   const ranges = [...set.matchAll(/(\d+)(?:-(\d+))?/g)];
-  return ranges.reduce((sum, [, low, high = low]) => sum + Number(high) - Number(low) + 1, 0);
+  return sum(ranges, ([, low, high = low]) => Number(high) - Number(low) + 1);
 }

@@ -9,6 +9,7 @@
  * domains*, such as hosts. Objects are placed in batches, called placement groups (PGs).
  */
 
+import { sum } from 'd3-array';
 import { byDomain, type CephMap, osdsUnder, ruleOf } from '../../pve/ceph-map/ceph-map.ts';
 import type { CephOsd, CephPool } from '../../pve/ceph-map/parse-ceph.ts';
 
@@ -80,7 +81,7 @@ function worstLikelyShare(evenShare: number, { groups: pgCount }: CephPool): num
 }
 
 function weightOf(osds: readonly CephOsd[]): number {
-  return osds.reduce((sum, { weight = 0, reweight = 1 }) => sum + weight * reweight, 0);
+  return sum(osds, ({ weight = 0, reweight = 1 }) => weight * reweight);
 }
 
 /** An OSD whose data has only the other OSDs of its node to go to, and how full those would then be. */
@@ -107,7 +108,7 @@ export function tightestTakeover(map: CephMap): Takeover | undefined {
 /** For each OSD of one host, returns how full the others would be if they had to hold its data too. */
 function takeoversOnHost(osds: readonly CephOsd[]): readonly Takeover[] {
   if (osds.length < 2) return [];
-  const used = osds.reduce((sum, osd) => sum + (osd.used ?? 0), 0);
-  const size = osds.reduce((sum, osd) => sum + (osd.size ?? 0), 0);
+  const used = sum(osds, (osd) => osd.used);
+  const size = sum(osds, (osd) => osd.size);
   return osds.map((osd) => ({ osd, share: used / (size - (osd.size ?? 0)) }));
 }

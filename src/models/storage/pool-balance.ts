@@ -1,6 +1,6 @@
 /** Works out how much of a ZFS pool's data none of its storages holds. */
 
-import { sum } from '../../answer/units.ts';
+import { sum } from 'd3-array';
 import type { ZfsDevice, ZfsPool } from '../../pve/nodes/read-zfs.ts';
 import { byFileSystem } from '../../pve/storage/file-systems.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
@@ -20,7 +20,7 @@ export function bytesInStorages({ name }: ZfsPool, node: string, storages: reado
   const isOnPool = (storage: Storage): boolean => zfsPoolOf(storage) === name || `${storage.place}/`.startsWith(`/${name}/`);
   const groups = byFileSystem(storages.filter(({ nodes, state }) => nodes.includes(node) && state === 'available'));
   const onPool = groups.filter((group) => group.some(isOnPool)).flat();
-  return onPool.length === 0 ? undefined : sum(onPool.map(({ used }) => used));
+  return onPool.length === 0 ? undefined : sum(onPool, ({ used }) => used);
 }
 
 /** The least share of a device's space that isn't parity. */

@@ -7,6 +7,7 @@
  * Limit: a server with a single core can still freeze, if a mount dies just after its probe.
  */
 import { randomBytes } from 'node:crypto';
+import { sum } from 'd3-array';
 import { oncePerCall } from '../../api/call-cache.ts';
 import { toApiError } from '../../api/errors.ts';
 import { intOf, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
@@ -76,7 +77,7 @@ export function createProbes(call: ServerCall, watch: Watch, walkDatastore: (sto
 
   const walkAndCountSnapshots = oncePerCall(async (_: ServerCall, store: string): Promise<number> => {
     const { counts } = rawOf((await ignoringFileErrors(walkDatastore(store)))?.data);
-    return Object.values(rawOf(counts)).reduce((sum: number, type) => sum + (intOf(rawOf(type)['snapshots']) ?? 0), 0);
+    return sum(Object.values(rawOf(counts)), (type) => intOf(rawOf(type)['snapshots']));
   }, String);
 
   const isSmall = oncePerCall(async (_: ServerCall, store: string): Promise<boolean> => {

@@ -6,6 +6,7 @@
  * A PG is a placement group: a slice of a pool, which serves I/O only while it is active.
  */
 
+import { sum } from 'd3-array';
 import { type CephMap, type CephPlace, isOnPool, mayBeSame } from './ceph-map.ts';
 import { affectedCephParts, storageMayDependOn } from './check-parts.ts';
 import type { CephCheck } from './parse-ceph.ts';
@@ -87,7 +88,7 @@ function hasUnreportedInactive({ status }: CephMap): boolean {
 
 function judgeInactivePgs(check: CephCheck, place: CephPlace, map: CephMap): readonly Stoppage[] {
   const inactiveStates = map.status.groupStates.filter(({ state }) => !/^active\b/.test(state));
-  const inactivePgs = inactiveStates.reduce((sum, state) => sum + state.count, 0);
+  const inactivePgs = sum(inactiveStates, (state) => state.count);
   const totalPgs = map.status.groups;
   if (inactivePgs === totalPgs) return [{ why: 'Ceph has no active PG', isCertain: true, stopsReads: true }];
   if (!arePoolsKnown(map, place)) return [INACTIVE_SOMEWHERE];

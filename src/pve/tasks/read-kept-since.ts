@@ -1,6 +1,7 @@
 /** Works out how far back a node's task list reaches. Proxmox VE drops old tasks, and its response doesn't say so. */
 
-import { formatTime, sum } from '../../answer/units.ts';
+import { sum } from 'd3-array';
+import { formatTime } from '../../answer/units.ts';
 import { attempt } from '../../api/attempt.ts';
 import { listOf, textOf, timeOf } from '../../api/lenient.ts';
 import { truncationGaps } from '../../api/make-gaps.ts';
@@ -22,7 +23,7 @@ export const ALL_TASKS_LIMIT = 5_000;
  */
 export function keptSinceOf(wholeList: unknown): number | undefined {
   const ended = listOf(wholeList, 'tasks').filter((row) => timeOf(row['endtime']) !== undefined);
-  const bytes = sum(ended.map((row) => `${textOf(row['upid'])}${textOf(row['status'])}`.length + LINE_OVERHEAD_BYTES));
+  const bytes = sum(ended, (row) => `${textOf(row['upid'])}${textOf(row['status'])}`.length + LINE_OVERHEAD_BYTES);
   return bytes < ROTATES_AT_BYTES ? undefined : Math.min(...endTimes(ended));
 }
 

@@ -1,3 +1,4 @@
+import { sum } from 'd3-array';
 import { entryOf, giveJournal } from 'fake-proxmox/world/journal.ts';
 import { loginLines, type Visit } from 'fake-proxmox/world/logins.ts';
 import { createRandom } from 'fake-proxmox/world/random.ts';
@@ -7,7 +8,7 @@ import { type HarnessOptions, openHarness } from '../../../test/support/harness.
 import { giveLogins, loginRows } from '../../../test/support/logins.ts';
 import { cursorOf, headlineOf, linesOf, sublineOf, tableOf } from '../../../test/support/read-answer.ts';
 import { openTwoDemos } from '../../../test/support/two-demos.ts';
-import { isoTime, sum } from '../../answer/units.ts';
+import { isoTime } from '../../answer/units.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 

@@ -1,8 +1,9 @@
 /** The first two lines of `review_access list=logins`. */
 
+import { sum } from 'd3-array';
 import { priorityOf } from '../../answer/priority.ts';
 import { compareNatural } from '../../answer/sort-key.ts';
-import { counted, inSentence, isoTime, sum, thousands } from '../../answer/units.ts';
+import { counted, inSentence, isoTime, thousands } from '../../answer/units.ts';
 import { type Logins, totalOf, WAY } from '../../logs/logins.ts';
 import type { NodeLogins } from '../../pve/logs/read-logins.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -78,7 +79,7 @@ export function summariseLogins(rows: readonly Row[], sources: readonly Source[]
 }
 
 function failuresIn(rows: readonly Row[]): number {
-  return sum(rows.map(({ failed }) => failed));
+  return sum(rows, ({ failed }) => failed);
 }
 
 function nodesText(places: readonly { readonly node: string }[]): string {

@@ -1,5 +1,6 @@
 /** What is wrong with an OSD, for a cell and as a sentence. */
 
+import { sum } from 'd3-array';
 import { counted, inSentence } from '../../answer/units.ts';
 import { CEPH_FULL_RATIO, CEPH_NEAR_FULL_RATIO } from '../../models/storage/ceph-room.ts';
 import type { CephOsd } from '../../pve/ceph-map/parse-ceph.ts';
@@ -25,7 +26,7 @@ export function describeOsds(osds: readonly CephOsd[]): readonly string[] {
     const hosts = unique(group.flatMap(({ host }) => host ?? []));
     const where = hosts.length === 0 ? '' : ` on ${inSentence(hosts, 'and', MAX_NAMES)}`;
     const [is, holds] = group.length === 1 ? ['is', 'holds'] : ['are', 'hold'];
-    const remainingPgs = group.reduce((sum, osd) => sum + (osd.in === false ? (osd.groups ?? 0) : 0), 0);
+    const remainingPgs = sum(group, (osd) => (osd.in === false ? (osd.groups ?? 0) : 0));
     const pgClause = remainingPgs === 0 ? '' : `, but still ${holds} ${counted(remainingPgs, 'PG')}`;
     return `${inSentence(names, 'and', MAX_NAMES)}${where} ${is} ${problem}${pgClause}`;
   });

@@ -1,10 +1,10 @@
 /** Shortens the text of an answer to a length that the tool has chosen, whatever the caller's own limit. */
 
+import { sum } from 'd3-array';
 import type { Answer } from '../../answer/answer.ts';
 import { shortenedTo } from '../../answer/render.ts';
 import type { OutputSpec } from '../../answer/spec.ts';
 import { LABELS } from '../../answer/text-lines.ts';
-import { sum } from '../../answer/units.ts';
 
 /** The parts of an answer that differ between its longer and shorter versions. */
 export type Version<O extends OutputSpec> = Pick<Answer<O>, 'sections' | 'sectionsForText' | 'notes' | 'omits'>;
@@ -25,6 +25,6 @@ export function longestThatFits<O extends OutputSpec>(
 ): Answer<O> {
   const [longest] = listVersions();
   // These become notes only later.
-  const asidesChars = sum((answer.asides ?? []).map((aside) => `${LABELS.note}: ${aside}\n`.length));
+  const asidesChars = sum(answer.asides ?? [], (aside) => `${LABELS.note}: ${aside}\n`.length);
   return shortenedTo(maxChars - asidesChars, output, { ...answer, ...longest, shorterVersions: listVersions }, now);
 }

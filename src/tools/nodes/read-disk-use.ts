@@ -1,4 +1,4 @@
-import { sum } from '../../answer/units.ts';
+import { sum } from 'd3-array';
 import { deniedAsHidden } from '../../api/make-gaps.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { readHistoriesOf } from '../../models/metrics/read-guest-histories.ts';
@@ -34,6 +34,6 @@ export async function readDiskUse(
 
 export function recentUse(points: readonly Point[]): DiskUse {
   const recent = points.filter(({ values }) => values.has('diskread')).slice(-RECENT_POINTS);
-  const mean = (series: string): number => sum(recent.map(({ values }) => values.get(series))) / Math.max(recent.length, 1);
+  const mean = (series: string): number => sum(recent, ({ values }) => values.get(series)) / Math.max(recent.length, 1);
   return { disk: mean('diskread') + mean('diskwrite'), network: Math.abs(mean('netin') - mean('netout')) };
 }

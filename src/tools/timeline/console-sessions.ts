@@ -1,5 +1,6 @@
 /** Gives a period's console sessions one row in the text. A team opens dozens a day, which would crowd out what it changed. */
 
+import { sum } from 'd3-array';
 import { counted, isoMinute, shortList } from '../../answer/units.ts';
 import type { RunEvent, TimelineEvent } from '../../models/incidents/timeline.ts';
 import { parseUpid } from '../../pve/tasks/read-tasks.ts';
@@ -39,5 +40,5 @@ export function foldConsoleSessions(events: readonly TimelineEvent[]): FoldedSes
 }
 
 function countRuns(events: readonly RunEvent[]): number {
-  return events.reduce((sum, { runs = 1 }) => sum + runs, 0);
+  return sum(events, ({ runs = 1 }) => runs);
 }

@@ -4,7 +4,7 @@
  * `first` and `last` are the times of its first and last line.
  */
 
-import { sum } from '../../answer/units.ts';
+import { sum } from 'd3-array';
 import type { Boot, LineGroup } from '../../logs/digest.ts';
 import { beginAlike, complaintsIn, groupText, problemLinesIn } from '../../logs/digest-lines.ts';
 import { FAULTS } from '../../logs/faults.ts';
@@ -186,6 +186,6 @@ function messageShape({ program, names, example = '' }: LineGroup): string {
 export function chronicLines(groups: readonly LineGroup[]): readonly LineGroup[] {
   const byShape = [...groupBy(groups, messageShape).values()];
   return byShape
-    .map((sameShape) => ({ ...sameShape[0], count: sum(sameShape.map(({ count }) => count)) }))
+    .map((sameShape) => ({ ...sameShape[0], count: sum(sameShape, ({ count }) => count) }))
     .sort((a, b) => b.count - a.count);
 }

@@ -1,3 +1,4 @@
+import { sum } from 'd3-array';
 import { median, quantile } from '../../../util/collections/quantile.ts';
 import { HOUR } from '../../../util/time/durations.ts';
 import { lengthOf, type Period, periodOf } from '../../../util/time/period.ts';
@@ -36,7 +37,7 @@ export function climbOf(samples: readonly Sample[], minChange: number): Climb | 
   });
   const rises = climbing.map(({ rise }) => rise);
   const [highest] = rises.toSorted((a, b) => b.top - a.top);
-  const climbingSeconds = rises.reduce((seconds, rise) => seconds + lengthOf(rise), 0);
+  const climbingSeconds = sum(rises, lengthOf);
   if (highest === undefined || climbingSeconds < lengthOf(periodOf(samples)) * MIN_CLIMBING_SHARE) return undefined;
   const resets = climbing.flatMap(({ reset }) => reset ?? []);
   const { from, to } = periodOf(rises);
