@@ -1,4 +1,5 @@
 /** Regular expressions from callers. RE2 runs them in linear time, so that none can hang the server. */
+import { greatest } from 'd3-array';
 
 export interface Pattern {
   readonly source: string;
@@ -49,5 +50,5 @@ function requiredWordOf(source: string): string {
   const outsideGroups = withoutClasses.replace(/\([^()]*\)/g, ' ');
   if (/[|()[\]\\]/.test(outsideGroups)) return '';
   const words = outsideGroups.toLowerCase().match(REQUIRED_LETTERS) ?? [];
-  return words.toSorted((a, b) => b.length - a.length)[0] ?? '';
+  return greatest(words, (word) => word.length) ?? '';
 }

@@ -6,6 +6,7 @@
  * changes`. A `Resolution` works out a user's or token's privileges on a path from the ACL.
  */
 
+import { least } from 'd3-array';
 import type { AccessToken, AccessUser } from '../../pve/access/read-access.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { isRelevant, LEVEL_RANK, type Level, levelOf } from './access-verbs.ts';
@@ -44,7 +45,7 @@ export function highestLevel(
     const isLimitedAdmin = level === 'has admin rights' && !FULL_CONTROL_PATHS.test(path);
     return isLimitedAdmin ? 'can make changes' : (level ?? []);
   });
-  return levels.sort((a, b) => LEVEL_RANK[a] - LEVEL_RANK[b])[0];
+  return least(levels, (level) => LEVEL_RANK[level]);
 }
 
 export function relevantPrivileges(resolution: Resolution, id: string, path: string): readonly string[] {

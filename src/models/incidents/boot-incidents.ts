@@ -5,6 +5,7 @@
  * symptom from the journal has `lines`, where `fault` marks an unmistakable error.
  */
 
+import { least } from 'd3-array';
 import { canEndNode, rankOfIncident, type Symptom, type Symptoms } from '../../logs/incidents.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import { type Incident, RANK, worstLevelOf } from './incident.ts';
@@ -27,7 +28,7 @@ export function findCauseOfBoot<Group extends Symptoms<Symptom>>(boot: BootEvent
   if (wasQuiet === true || lastLineAt === undefined) return undefined;
   const ledByJournal = groups.filter(([lead]) => lead.lines !== undefined);
   const candidates = ledByJournal.filter((group) => group.some((symptom) => mayHaveEndedNode(symptom, lastLineAt)));
-  return candidates.toSorted((a, b) => rankOfIncident(a) - rankOfIncident(b))[0];
+  return least(candidates, rankOfIncident);
 }
 
 function mayHaveEndedNode({ lines, from, to }: Symptom, lastLineAt: number): boolean {

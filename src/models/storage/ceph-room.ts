@@ -9,7 +9,7 @@
  * domains*, such as hosts. Objects are placed in batches, called placement groups (PGs).
  */
 
-import { sum } from 'd3-array';
+import { greatest, least, sum } from 'd3-array';
 import { byDomain, type CephMap, osdsUnder, ruleOf } from '../../pve/ceph-map/ceph-map.ts';
 import type { CephOsd, CephPool } from '../../pve/ceph-map/parse-ceph.ts';
 
@@ -58,7 +58,7 @@ export function freeSpaceInPool(
       rooms.push({ osd: osd.id, bytes: Math.floor(freeOnOsd / osdBytesPerGuestByte) });
     }
   }
-  return rooms.sort((a, b) => a.bytes - b.bytes)[0];
+  return least(rooms, ({ bytes }) => bytes);
 }
 
 /** Returns how many of an object's pieces one failure domain gets, on average. */
@@ -102,7 +102,7 @@ export function tightestTakeover(map: CephMap): Takeover | undefined {
     if (ruleOf(map, pool)?.domain !== 'host' || hosts.length > (pool.size ?? 0)) return [];
     return hosts.flatMap(takeoversOnHost);
   });
-  return takeovers.sort((a, b) => b.share - a.share)[0];
+  return greatest(takeovers, ({ share }) => share);
 }
 
 /** For each OSD of one host, returns how full the others would be if they had to hold its data too. */

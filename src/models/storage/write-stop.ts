@@ -1,5 +1,6 @@
 /** A write stop is the health checks' verdict that a storage's writes fail on a node, in the form that models and tools use. */
 
+import { least } from 'd3-array';
 import { shareOf } from '../../answer/units.ts';
 import type { Finding } from '../../findings/finding.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
@@ -23,7 +24,7 @@ export function worstWriteStop(
   stops: readonly WriteStop[] = [],
 ): WriteStop | undefined {
   const storageStops = stops.filter((stop) => stop.storage === storage && nodes.includes(stop.node));
-  return storageStops.sort((a, b) => EXTENTS.indexOf(a.extent) - EXTENTS.indexOf(b.extent))[0];
+  return least(storageStops, ({ extent }) => EXTENTS.indexOf(extent));
 }
 
 const FILE_SYSTEM_PLUGINS: readonly (string | undefined)[] = ['dir', 'nfs', 'cifs'];

@@ -1,5 +1,6 @@
 /** Works out from a guest's tasks which node it was on. A task stays listed on the node where it ran. */
 
+import { least } from 'd3-array';
 import type { Recovery } from '../../logs/cluster-log.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { MINUTE } from '../../util/time/durations.ts';
@@ -97,5 +98,5 @@ export function nodeAt(
     .filter((task) => isTaskType(task, 'migrate') && hasSucceeded(task))
     .map((task) => ({ vmid: taskVmid(task), from: task.node, time: task.end ?? 0 }));
   const laterMoves = [...migrations, ...recoveries].filter((move) => move.vmid === guest.vmid && move.time > time);
-  return laterMoves.sort((a, b) => a.time - b.time)[0]?.from ?? guest.node;
+  return least(laterMoves, ({ time }) => time)?.from ?? guest.node;
 }

@@ -1,5 +1,6 @@
 /** The first two lines of list_backup_snapshots. A group holds the snapshots of one guest or host. */
 
+import { greatest } from 'd3-array';
 import { sentences } from '../../answer/summary.ts';
 import { counted, formatDuration, inSentence } from '../../answer/units.ts';
 import { visiblePrefix } from '../../api/gap-words.ts';
@@ -65,7 +66,7 @@ function namesOf(verdicts: readonly GroupVerdict[]): string {
 
 /** Describes the newest usable backup with its place, because the same id can belong to different guests. */
 function usableText(verdicts: readonly GroupVerdict[], now: number): string {
-  const [newest] = verdicts.toSorted((a, b) => (b.newestUsable?.time ?? 0) - (a.newestUsable?.time ?? 0));
+  const newest = greatest(verdicts, ({ newestUsable }) => newestUsable?.time ?? 0);
   if (newest?.newestUsable === undefined) return 'No usable backup was found';
   const { group, newestUsable, verified, doubtfulSnapshots } = newest;
   const place = [group.datastore, group.namespace].filter(Boolean).join('/');

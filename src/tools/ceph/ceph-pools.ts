@@ -1,5 +1,6 @@
 /** What get_ceph_status says about pools, OSDs and daemons, and about the storages and guests on each pool. */
 
+import { greatest } from 'd3-array';
 import { counted, formatBytes, wholePercent } from '../../answer/units.ts';
 import { attemptReading } from '../../api/attempt.ts';
 import { coverageOf, type Reading, withGaps } from '../../api/reading.ts';
@@ -123,7 +124,7 @@ export function deadDaemons({ status, osds = [] }: CephMap, { nodes }: Inventory
 export function roomNotes(map: CephMap | undefined): readonly string[] {
   if (map === undefined) return [];
   const notes: string[] = [];
-  const [fullest] = (map.osds ?? []).toSorted((a, b) => (b.usedShare ?? 0) - (a.usedShare ?? 0));
+  const fullest = greatest(map.osds ?? [], ({ usedShare }) => usedShare ?? 0);
   if (fullest !== undefined && (fullest.usedShare ?? 0) >= MIN_USAGE_FOR_NOTE) {
     const roomLeft = formatBytes(Math.max(0, CEPH_FULL_RATIO * (fullest.size ?? 0) - (fullest.used ?? 0)));
     notes.push(

@@ -1,5 +1,6 @@
 /** Turns the runs of backup jobs for several guests, and the deletions of backups, into the events of one guest. */
 
+import { greatest } from 'd3-array';
 import { formatDuration, isoMinute } from '../../answer/units.ts';
 import type { Level } from '../../logs/digest.ts';
 import { shortenError } from '../../logs/error-line.ts';
@@ -30,7 +31,7 @@ export function jobBackupEvents(events: BackupEvents, vmid: number, span: Period
   });
   const failedRuns = runs.filter(({ ok }) => !ok);
   const successfulRuns = runs.filter(({ ok }) => ok);
-  const [longest] = successfulRuns.toSorted((a, b) => (b.log?.took ?? 0) - (a.log?.took ?? 0));
+  const longest = greatest(successfulRuns, ({ log }) => log?.took ?? 0);
   return [
     ...(running === undefined ? [] : [toEvent(running, 'info', `a job is still backing up ${vmid}`)]),
     ...failedRuns.map(({ task, why }) => ({

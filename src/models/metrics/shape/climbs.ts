@@ -1,4 +1,4 @@
-import { sum } from 'd3-array';
+import { greatest, sum } from 'd3-array';
 import { median, quantile } from '../../../util/collections/quantile.ts';
 import { HOUR } from '../../../util/time/durations.ts';
 import { lengthOf, type Period, periodOf } from '../../../util/time/period.ts';
@@ -36,7 +36,7 @@ export function climbOf(samples: readonly Sample[], minChange: number): Climb | 
     return rise === undefined ? [] : [{ rise, reset: next && { from: periodOf(stretch).to, to: next.to } }];
   });
   const rises = climbing.map(({ rise }) => rise);
-  const [highest] = rises.toSorted((a, b) => b.top - a.top);
+  const highest = greatest(rises, ({ top }) => top);
   const climbingSeconds = sum(rises, lengthOf);
   if (highest === undefined || climbingSeconds < lengthOf(periodOf(samples)) * MIN_CLIMBING_SHARE) return undefined;
   const resets = climbing.flatMap(({ reset }) => reset ?? []);
