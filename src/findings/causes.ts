@@ -22,7 +22,7 @@ import { groupBy } from '../util/collections/group-by.ts';
 import { unique } from '../util/collections/unique.ts';
 import type { CheckFinding, RankedFinding } from './check.ts';
 import { type Cause, type Finding, vmidsOf } from './finding.ts';
-import { rankOf } from './severity.ts';
+import { bySeverity } from './severity.ts';
 
 type Lookup = (result: CheckFinding) => readonly CheckFinding[];
 
@@ -150,7 +150,7 @@ export function problemsIn(findings: readonly RankedFinding[]): readonly Problem
   const rankedByFinding = new Map(findings.map((result) => [result.finding, result]));
   const byRootCause = groupBy(findings, (result) => findRootCause(result, rankedByFinding));
   return [...byRootCause].map(([root, members]) => {
-    const [worst] = members.sort((a, b) => rankOf(a.severity) - rankOf(b.severity) || a.priority - b.priority);
+    const [worst] = members.sort((a, b) => bySeverity(a, b) || a.priority - b.priority);
     // The root cause heads its problem, unless one of its effects is more severe.
     const head = worst.severity === root.severity ? root : worst;
     const consequences = members.filter((result) => result !== root && result !== head);

@@ -15,7 +15,7 @@ import { causesAmong } from './causes.ts';
 import type { Area, CheckFinding, CheckInfo } from './check.ts';
 import { CHECK } from './check-ids.ts';
 import { vmidsOf } from './finding.ts';
-import { rankOf, STAKES, type Stake } from './severity.ts';
+import { bySeverity, STAKES, type Stake } from './severity.ts';
 
 /** The areas that protect a guest against the loss of its data or service. */
 const SAFEGUARDS: ReadonlySet<Area> = new Set<Area>(['backups', 'replication', 'ha']);
@@ -50,8 +50,8 @@ const OUTAGE_PRIORITY = 192;
 export const SHARED_RISK_PRIORITY = 100 * (STAKES.length + 1);
 
 /** Compares checks by the worst that they can find. */
-export function bySeverity(a: CheckInfo, b: CheckInfo): number {
-  return rankOf(a.severity) - rankOf(b.severity) || STAKES.indexOf(a.stake) - STAKES.indexOf(b.stake);
+export function byWorstFinding(a: CheckInfo, b: CheckInfo): number {
+  return bySeverity(a, b) || STAKES.indexOf(a.stake) - STAKES.indexOf(b.stake);
 }
 
 /** Returns a function that gives each finding its priority, judging a guest by all of its findings in `all`. Lowest comes first. */

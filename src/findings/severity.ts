@@ -11,6 +11,20 @@ export function rankOf(severity: Severity): number {
   return SEVERITIES.indexOf(severity);
 }
 
+interface Graded {
+  readonly severity: Severity;
+}
+
+/** Sorts the most severe first. */
+export function bySeverity(a: Graded, b: Graded): number {
+  return rankOf(a.severity) - rankOf(b.severity);
+}
+
+/** Whether it is a warning or critical. The caller leaves out what is accepted. */
+export function isAlarm({ severity }: Graded): boolean {
+  return severity !== 'info';
+}
+
 /**
  * What would be lost, worst first. It orders findings of the same severity.
  * - `data`: data is being damaged or lost, or is about to be

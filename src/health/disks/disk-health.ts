@@ -3,6 +3,7 @@
  * attribute has a `raw` value, usually a count, and a normalised `value`, which falls below 100 as the disk degrades.
  */
 
+import { isAlarm } from '../../findings/severity.ts';
 import type { Disk } from '../../pve/nodes/read-disks.ts';
 import type { Smart, SmartAttribute } from '../../pve/nodes/read-smart.ts';
 import { undecidedWearText, weighWear } from './disk-wear.ts';
@@ -173,7 +174,7 @@ function parseCount(raw: string): number {
 
 /** Whether a disk that doesn't report failure has signs that call for action. */
 export function hasErrors({ failing, signs }: DiskVerdict): boolean {
-  return !failing && signs.some(({ severity }) => severity !== 'info');
+  return !failing && signs.some(isAlarm);
 }
 
 /** Whether the signs point to the cable, backplane or controller, and none to the disk itself. */

@@ -18,7 +18,7 @@
  */
 
 import { sum } from 'd3-array';
-import { bySeverity } from '../../findings/priority.ts';
+import { byWorstFinding } from '../../findings/priority.ts';
 import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { unique } from '../../util/collections/unique.ts';
@@ -72,7 +72,7 @@ type Bundle = readonly FactDefinition<unknown>[];
 
 /** Decides for how many guests each fact is read, starting with the facts that the most severe checks need. */
 export function budgetFor(checks: readonly Check[], guests: readonly Guest[], nodeCount: number): Budget {
-  const bundles = bundleFacts(perGuestFactsOf([...checks].sort(bySeverity)));
+  const bundles = bundleFacts(perGuestFactsOf([...checks].sort(byWorstFinding)));
   const guestCountByFact = shareOutRequests(bundles, guests.length);
   const isLarge = guests.length > FULLY_CHECKED && nodeCount > MAX_FULLY_CHECKED_NODES;
   // A caller who selects certain checks gets the node facts for them, however large the cluster is.

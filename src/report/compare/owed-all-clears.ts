@@ -15,6 +15,7 @@
  */
 
 import type { CurrentFinding, SavedFinding } from '../../findings/health-run.ts';
+import { isAlarm } from '../../findings/severity.ts';
 import type { CarriedFinding, OwedAllClear } from '../runs.ts';
 import { wasAnnouncedAsAlarm } from './announced.ts';
 import { MAX_CARRIED } from './carry-findings.ts';
@@ -141,10 +142,6 @@ function hasEnded({ state }: FindingStatus): boolean {
  */
 function allowsGoodNews({ state, why }: FindingStatus): boolean {
   return why !== 'object gone' && state !== 'not checked';
-}
-
-function isAlarm({ severity }: SavedFinding): boolean {
-  return severity !== 'info';
 }
 
 /**

@@ -5,6 +5,7 @@
  * An *alarm* is a warning or a critical finding. A change's `was` is the finding's earlier severity, if that was another.
  */
 
+import { isAlarm } from '../../findings/severity.ts';
 import { type FindingChange, isNewOrWorseAlarm, NO_NEWS } from './classify-changes.ts';
 import type { Comparison } from './compare-findings.ts';
 import { hasLostVisibility } from './compare-visibility.ts';
@@ -32,7 +33,7 @@ function isWorthAMessage({ kind, finding, was }: FindingChange): boolean {
   if (kind === 'accepted' || isNewAbsence({ kind, finding })) return true;
   if (NO_NEWS.includes(kind)) return false;
   const hasSeverityChanged = was !== undefined;
-  return finding.severity !== 'info' || hasSeverityChanged;
+  return isAlarm(finding) || hasSeverityChanged;
 }
 
 /** Whether there is a new or worse alarm, or less can be seen. After an upgrade, a warning counts only if it is certainly new. */

@@ -9,6 +9,7 @@ import { notCheckedGaps } from '../../api/make-gaps.ts';
 import { type Gaps, NO_GAPS } from '../../api/reading.ts';
 import { checkArgument } from '../../findings/check.ts';
 import { CHECK } from '../../findings/check-ids.ts';
+import { isAlarm } from '../../findings/severity.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import { GROUP_PAGES } from '../../health/backups/server-facts.ts';
 import type { Check } from '../../health/engine/define-check.ts';
@@ -72,7 +73,7 @@ export function reusedGuestNotes(
   oldData: readonly OldData[],
 ): readonly string[] {
   const hasReusedGuestData = namesChecks(args) && args.vmid === undefined && oldData.some(({ params }) => 'vmid' in params);
-  const hasAlarm = findings.some(({ severity }) => severity !== 'info');
+  const hasAlarm = findings.some(isAlarm);
   return hasReusedGuestData && hasAlarm ? ["Add vmid= to read a guest's data anew."] : [];
 }
 

@@ -2,6 +2,7 @@
 
 import { counted } from '../../answer/units.ts';
 import type { RankedFinding } from '../../findings/check.ts';
+import { isAlarm } from '../../findings/severity.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 
 /** Returns the findings that get a row. An answer about all clusters gives a shared finding one row, although it counts in each. */
@@ -11,7 +12,6 @@ export function findingsToList({ findings }: HealthVerdict): readonly RankedFind
 
 /** Says which of the backup servers' alarms have no row. */
 export function noteSharedFindings(verdict: HealthVerdict): readonly string[] {
-  const isAlarm = ({ severity }: RankedFinding): boolean => severity !== 'info';
   const countAlarms = (findings: readonly RankedFinding[], share: RankedFinding['finding']['clusterShare']): number =>
     findings.filter(isAlarm).filter(({ finding }) => finding.clusterShare === share).length;
   const shared = countAlarms(verdict.findings, 'listed under another cluster');

@@ -4,6 +4,7 @@
  */
 
 import type { SavedFinding } from '../../../findings/health-run.ts';
+import { isAlarm } from '../../../findings/severity.ts';
 import { HOUR } from '../../../util/time/durations.ts';
 import type { EndedAlarm } from '../../runs.ts';
 import { isEvent } from '../finding-kinds.ts';
@@ -12,7 +13,7 @@ import { ALL_CLEAR_AFTER_S } from './recurrence.ts';
 
 /** Returns the ended alarms to save: today's, and those of the last eight days. Each is listed once, with its latest end. */
 export function listEndedAlarms(runs: PairedRuns, endedToday: readonly SavedFinding[]): readonly EndedAlarm[] {
-  const mayReturn = endedToday.filter((old) => old.severity !== 'info' && canEndByItself(old, runs));
+  const mayReturn = endedToday.filter((old) => isAlarm(old) && canEndByItself(old, runs));
   const ended = [...selectRecentlyEnded(runs), ...mayReturn.map((old) => ({ key: runs.keyOf(old), endedAt: runs.now.asOf }))];
   return [...new Map(ended.map((alarm) => [alarm.key, alarm])).values()];
 }
