@@ -1,6 +1,6 @@
 /** Errors in a backup's log that its result doesn't show. */
 
-import { formatDuration } from '../../answer/units.ts';
+import { formatElapsed } from '../../answer/units.ts';
 import { overSsh } from '../../findings/advice.ts';
 import { CHECK } from '../../findings/check-ids.ts';
 import { type Finding, type FindingTarget, onGuest, onNode } from '../../findings/finding.ts';
@@ -40,7 +40,7 @@ export const backupErrorsCheck = defineCheck({
 });
 
 function findingPerErrorKind(on: FindingTarget, task: Task, errors: readonly SurvivedError[], now: number): readonly Finding[] {
-  const when = `backup of ${formatDuration(Math.max(0, now - (task.start ?? now)))} ago`;
+  const when = `backup of ${formatElapsed(task.start ?? now, now)} ago`;
   return [...groupBy(errors, ({ kind }) => kind)].map(([kind, [error]]) => ({
     on,
     fault: kind,

@@ -3,7 +3,7 @@
  * kind: their `count`, on how many separate `occasions` they came, and the times of the `first` and the `last`.
  */
 
-import { formatDuration, inSentence } from '../../answer/units.ts';
+import { formatElapsed, inSentence } from '../../answer/units.ts';
 import type { Finding } from '../../findings/finding.ts';
 import type { Fault } from '../../logs/digest.ts';
 import { FAULTS, isOfFileSystem } from '../../logs/faults.ts';
@@ -102,6 +102,6 @@ function findWorstFault(faults: readonly Fault[]): Fault | undefined {
 }
 
 export function whenText({ count, last }: Pick<Fault, 'count' | 'last'>, now: number): string {
-  const ago = `${formatDuration(Math.max(0, now - last))} ago`;
+  const ago = `${formatElapsed(last, now)} ago`;
   return count === 1 ? ago : `${count} times, last ${ago}`;
 }

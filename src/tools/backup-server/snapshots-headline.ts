@@ -2,7 +2,7 @@
 
 import { greatest } from 'd3-array';
 import { sentences } from '../../answer/summary.ts';
-import { counted, formatDuration, inSentence } from '../../answer/units.ts';
+import { counted, formatElapsed, inSentence } from '../../answer/units.ts';
 import { visiblePrefix } from '../../api/gap-words.ts';
 import type { Gaps } from '../../api/reading.ts';
 import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
@@ -71,6 +71,6 @@ function usableText(verdicts: readonly GroupVerdict[], now: number): string {
   const { group, newestUsable, verified, doubtfulSnapshots } = newest;
   const place = [group.datastore, group.namespace].filter(Boolean).join('/');
   const verification = verified.get(newestUsable) === 'ok' ? 'verified' : 'without a current verification';
-  const age = formatDuration(Math.max(0, now - newestUsable.time));
+  const age = formatElapsed(newestUsable.time, now);
   return `The newest usable backup of ${namesOf([newest])} is ${age} old, on ${place}, ${doubtfulSnapshots.has(newestUsable) ? 'in doubt' : verification}`;
 }

@@ -4,7 +4,7 @@
  */
 
 import { withReason } from '../../answer/summary.ts';
-import { formatDuration } from '../../answer/units.ts';
+import { formatElapsed } from '../../answer/units.ts';
 import { attempt } from '../../api/attempt.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
@@ -85,6 +85,6 @@ export function isSerious({ error }: LoggedProblem): boolean {
 }
 
 export function describeLogged({ task, error, why }: LoggedProblem, nowMs: number): string {
-  const ago = task.start === undefined ? '' : ` ${formatDuration(Math.max(0, nowMs / 1000 - task.start))} ago`;
+  const ago = task.start === undefined ? '' : ` ${formatElapsed(task.start, nowMs / 1000)} ago`;
   return withReason(error === undefined ? `its backup failed${ago}` : `its ${actionName(task)} logged an error${ago}`, why);
 }
