@@ -1,4 +1,4 @@
-import { formatDuration, isoTime } from '../../answer/units.ts';
+import { formatDuration, isoDate } from '../../answer/units.ts';
 import { isBeforeRenewal } from '../../findings/certificate-renewal.ts';
 import type { CheckContext } from '../../findings/check.ts';
 import { CHECK } from '../../findings/check-ids.ts';
@@ -163,5 +163,5 @@ function renewalAdvice(certificate: Certificate, usesAcme: boolean | undefined):
 function expiryText(end: number, context: CheckContext): string {
   const secondsLeft = end - context.now;
   const when = secondsLeft <= 0 ? `expired ${formatDuration(-secondsLeft)} ago` : `expires in ${formatDuration(secondsLeft)}`;
-  return `${when} (${isoTime(end)?.slice(0, 10)})`;
+  return `${when} (${isoDate(end)})`;
 }

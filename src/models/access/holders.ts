@@ -10,7 +10,7 @@
  * the privileges that are *relevant* to the path are shown, such as `VM.*` for a guest.
  */
 
-import { isoTime } from '../../answer/units.ts';
+import { isoDate } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import type { AccessData, AccessToken, AccessUser } from '../../pve/access/read-access.ts';
 import type { AclRow } from '../../pve/api/rights.ts';
@@ -220,12 +220,7 @@ export function whyTokenIsBlocked(token: AccessToken, now: number): string | und
 /** Says why a user can't log in, e.g. `disabled` or `expired on 2026-08-30`; undefined if the user can. */
 export function blockedText(user: AccessUser, now: number): string | undefined {
   if (!user.enabled) return 'disabled';
-  return isPast(user.expires, now) ? `expired on ${dayOf(user.expires)}` : undefined;
-}
-
-/** The UTC date of an expiry. */
-export function dayOf(expires: number): string | undefined {
-  return isoTime(expires)?.slice(0, 10);
+  return isPast(user.expires, now) ? `expired on ${isoDate(user.expires)}` : undefined;
 }
 
 /** Says who is behind an account, e.g. `Ada Example, "IT until March"`; undefined if it has no name or comment. */

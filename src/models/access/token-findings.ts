@@ -7,14 +7,14 @@
  * user's. A `Resolution` works out a token's privileges on a path from the ACL.
  */
 
-import { formatDuration } from '../../answer/units.ts';
+import { formatDuration, isoDate } from '../../answer/units.ts';
 import type { Change } from '../../findings/finding.ts';
 import type { AccessToken, AccessUser } from '../../pve/access/read-access.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { shellQuoted, shellWord } from '../../util/words/shell-word.ts';
 import type { AccessFinding } from './access-finding.ts';
 import { describeUseLevel, type Level } from './access-verbs.ts';
-import { type AccessFacts, dayOf, isPast, whyUserIsBlocked } from './holders.ts';
+import { type AccessFacts, isPast, whyUserIsBlocked } from './holders.ts';
 import { type Resolution, ROOT } from './permission-resolution.ts';
 import { highestLevel, isServiceUser, pathsToCheck, relevantPrivileges } from './user-power.ts';
 
@@ -83,7 +83,7 @@ function tokenDeletion(user: AccessUser, token: AccessToken, risk: string): Chan
 }
 
 function expiredTokenFinding(user: AccessUser, token: AccessToken, expiredAt: number): AccessFinding {
-  const evidence = `expired on ${dayOf(expiredAt)}`;
+  const evidence = `expired on ${isoDate(expiredAt)}`;
   const risk = 'This deletes its secret for good; if something still needs the token, extend it instead';
   return {
     ...aboutToken(user, token),
@@ -150,7 +150,7 @@ function expiresSoonFindings(user: AccessUser, token: AccessToken, now: number):
   if (expiryTimes.length === 0) return [];
   const end = Math.min(...expiryTimes);
   if (end - now > EXPIRY_NOTICE_SECONDS) return [];
-  const evidence = `${end === token.expires ? '' : 'its user '}expires on ${dayOf(end)}, in ${formatDuration(end - now)}`;
+  const evidence = `${end === token.expires ? '' : 'its user '}expires on ${isoDate(end)}, in ${formatDuration(end - now)}`;
   const what = `${evidence}: whatever uses it will stop working`;
   const command = `pveum user token list ${shellWord(user.user)}`;
   const remark = extensionRemark(user, token, now);

@@ -1,4 +1,4 @@
-import { formatBytes, isoTime } from '../../answer/units.ts';
+import { formatBytes, isoDate } from '../../answer/units.ts';
 import type { Point } from '../../pve/metrics/read-metrics.ts';
 
 /** A sudden change in a storage's size. */
@@ -43,6 +43,6 @@ function isStep(a: number, b: number): boolean {
 
 /** For example, `the storage's capacity fell from 1.8 TiB to 93.9 GiB around 2026-11-27`. */
 export function sizeChangeText({ time, before, after }: SizeChange): string {
-  const day = isoTime(time)?.slice(0, 10);
+  const day = isoDate(time);
   return `the storage's capacity ${after < before ? 'fell' : 'rose'} from ${formatBytes(before)} to ${formatBytes(after)} around ${day}`;
 }

@@ -1,5 +1,5 @@
 import { bytes, int, list, type RowOf, text, time } from '../../answer/spec.ts';
-import { isoTime } from '../../answer/units.ts';
+import { isoDate } from '../../answer/units.ts';
 import { whyUnusable } from '../../models/backups/backup-flaws.ts';
 import type { BackupCopy } from '../../models/backups/copy.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -31,7 +31,7 @@ export function backupsByGuest(
     const newestFirst = group.flatMap(({ backup }) => backup ?? []).sort((a, b) => (b.time ?? 0) - (a.time ?? 0));
     const flaws = newestFirst.flatMap((backup) => {
       const flaw = whyUnusable(backup, now);
-      return flaw === undefined ? [] : [`${flaw} (${backup.storage}, ${isoTime(backup.time ?? 0)?.slice(0, 10)})`];
+      return flaw === undefined ? [] : [`${flaw} (${backup.storage}, ${isoDate(backup.time ?? 0)})`];
     });
     const finished = newestFirst.filter(({ unfinished }) => unfinished !== true);
     return {

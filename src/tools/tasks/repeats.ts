@@ -1,5 +1,6 @@
 /** Finds the tasks that ran repeatedly in a period, and the guests that keep restarting. */
 
+import { pairs } from 'd3-array';
 import { formatDuration } from '../../answer/units.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { needsLog } from '../../pve/tasks/failure-reason.ts';
@@ -152,8 +153,7 @@ function sortedStartTimes(runs: readonly Run[]): readonly number[] {
 }
 
 function intervalsOf(runs: readonly Run[]): readonly number[] {
-  const starts = sortedStartTimes(runs);
-  return starts.slice(1).map((start, index) => start - (starts[index] ?? start));
+  return pairs(sortedStartTimes(runs), (start, next) => next - start);
 }
 
 function median(intervals: readonly number[]): number {

@@ -1,4 +1,4 @@
-import { greatest, sum } from 'd3-array';
+import { greatest, pairs, sum } from 'd3-array';
 import { median, quantile } from '../../../util/collections/quantile.ts';
 import { HOUR } from '../../../util/time/durations.ts';
 import { lengthOf, type Period, periodOf } from '../../../util/time/period.ts';
@@ -95,7 +95,7 @@ function isSteady(values: readonly number[], height: number): boolean {
 function gainsPerQuarter(values: readonly number[]): readonly number[] {
   const boundaries = [0, 1, 2, 3, 4].map((quarter) => Math.round(((values.length - 1) * quarter) / 4));
   const levels = boundaries.map((at) => median(values.slice(Math.max(0, at - 1), at + 2)));
-  return levels.slice(1).map((level, index) => level - (levels[index] ?? level));
+  return pairs(levels, (level, next) => next - level);
 }
 
 /** Returns how far each value lies below the highest so far. */

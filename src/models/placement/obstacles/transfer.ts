@@ -18,7 +18,7 @@ import { groupBy } from '../../../util/collections/group-by.ts';
 import { unique } from '../../../util/collections/unique.ts';
 import { contentOf } from '../../storage/unusable-storage.ts';
 import { worstWriteStop } from '../../storage/write-stop.ts';
-import { MOVE_VERDICT_RANK, type MoveVerdict } from '../verdict.ts';
+import { type MoveVerdict, worstVerdict } from '../verdict.ts';
 import { withZfsMargin } from '../zfs-margin.ts';
 import { type GuestOnTarget, type ParsedGuest, type Volume, volumeNames } from './parsed-guest.ts';
 import { volumesCopiedInFull } from './replication.ts';
@@ -164,8 +164,7 @@ function canHold({ status, content, plugin }: StorageRow, neededContent: string)
 
 /** Returns the worst verdict of any volume; `yes` if there is none. */
 function receivesAll(row: StorageRow, volumes: readonly Volume[], parsed: ParsedGuest): MoveVerdict {
-  const verdicts = volumes.map((volume) => receives(row, volume, parsed));
-  return verdicts.reduce((worst, verdict) => (MOVE_VERDICT_RANK[verdict] > MOVE_VERDICT_RANK[worst] ? verdict : worst), 'yes');
+  return worstVerdict(volumes.map((volume) => receives(row, volume, parsed)));
 }
 
 /** Whether a storage of the target accepts the stream in which this volume is sent. */
