@@ -95,7 +95,7 @@ it.each([
   ['linux', "node '/my files/a.mjs' --demo 'it'\\''s'"],
   ['win32', 'node "/my files/a.mjs" --demo "it\'s"'],
 ])('quotes a command line for %s', (platform, line) => {
-  expect(commandLine({ command: 'node', args: ['/my files/a.mjs'] }, ['--demo', "it's"], platform)).toBe(line);
+  expect(commandLine({ command: 'node', args: ['/my files/a.mjs', '--demo', "it's"] }, platform)).toBe(line);
 });
 
 it.skipIf(process.platform === 'win32')("a link that lasts is preferred to Node's own path, and a shell's link is not", () => {

@@ -39,7 +39,7 @@ export function canCountReaders(rights: Rights, store: string): boolean {
 export async function judgeReaders(
   call: ServerCall,
   store: string,
-  waitMs = 0,
+  waitMs: number,
   countHarmless = (): number => 0,
 ): Promise<Readers> {
   const rights = await readRights(call);

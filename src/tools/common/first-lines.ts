@@ -42,9 +42,9 @@ export function opening(
 }
 
 /** Like {@link opening}, for statements that come worst first: the first is the answer. */
-export function openWithFirst(statements: readonly Sentence[], fillers: readonly Sentence[] = []): FirstLines {
+export function openWithFirst(statements: readonly Sentence[]): FirstLines {
   const [first, ...others] = said(statements);
-  return opening([first], others, fillers);
+  return opening([first], others);
 }
 
 /** Leaves out what has nothing to say. */

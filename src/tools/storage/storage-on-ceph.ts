@@ -7,9 +7,9 @@ import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 
 /** Says how many copies of the data the cluster's own Ceph keeps for each of the storages. */
-export function cephRedundancyNotes(map: CephMap | undefined, definitions: readonly StorageDefinition[]): readonly string[] {
+export function cephRedundancyNotes(map: CephMap, definitions: readonly StorageDefinition[]): readonly string[] {
   const copies = storagesOnOwnCeph(definitions).flatMap(({ storage, ceph }) => {
-    const pool = map && dataPoolOf(map, ceph);
+    const pool = dataPoolOf(map, ceph);
     return pool?.size === undefined ? [] : [{ storage, text: describePoolCopies(pool) }];
   });
   const texts = [...groupBy(copies, ({ text }) => text)].map(
