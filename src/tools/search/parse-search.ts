@@ -5,6 +5,7 @@
 
 import { isIP } from 'node:net';
 import { mentionsOs } from '../../pve/guests/guest-os.ts';
+import { parseIpRange } from '../../pve/inventory/ip-ranges.ts';
 import { isInventorySetting, parseSetting, type Setting } from '../common/match-settings.ts';
 import { macDigitsOf, parseAddressQuery } from './address-book.ts';
 
@@ -33,7 +34,7 @@ export interface Search {
  *   can't list settings by their names, or ask for an OS
  */
 export function parseSearch(query: string, seesSettings = true): Search {
-  // Limit: Unicode isn't normalised, so `é` as one character doesn't match `e` with a combining accent.
+  // Limit: accents are ignored in names and tags, but not in settings and notes.
   const unquoted = query.trim().toLowerCase().replace(QUOTED, '$2').replace(TRAILING_REMARK, '');
   const address = extractAddress(unquoted);
   const text = address ?? unquoted.replace(OUTER_WILDCARDS, '');
@@ -73,7 +74,12 @@ function extractAddress(text: string): string | undefined {
   const unlabelled = text.replace(ADDRESS_LABEL, '');
   const [, v6, v4] = EMBEDDED_ADDRESS.exec(unlabelled) ?? [];
   const address = v6 ?? v4 ?? unlabelled;
-  return parseAddressQuery(address) === undefined ? undefined : address;
+  const query = parseAddressQuery(address);
+  if (query?.kind !== 'ip') return query && address;
+  // `192.0.2.40/24` is one host, as our answers and `ip address` show it. Only `192.0.2.0/24` is the subnet.
+  const [host = ''] = address.split(/[\s/]/);
+  const hasHostBits = (parseIpRange(host)?.low ?? 0n) > query.range.low;
+  return hasHostBits ? host : address;
 }
 
 /** The first group of each is the name or VMID that the text refers to. */
