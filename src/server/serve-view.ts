@@ -21,6 +21,10 @@ import { checkRepeated } from './http/guards.ts';
 import type { Runtime } from './runtime.ts';
 
 const HOST = '127.0.0.1';
+/** The port is free, because an SSH tunnel may have another on its near end. */
+const LOOPBACK_HOST = /^(?:127\.0\.0\.1|localhost|\[::1\])(?::\d+)?$/;
+const NOT_FOUND =
+  'There is no page here. Its address changes at every start, so use the one that the view command printed last.\n';
 const MAX_ERROR_CHARS = 1_000;
 
 /** Calls a tool as a client would, but returns the complete structured answer instead of text. */
@@ -92,13 +96,12 @@ export interface ViewServer {
 export async function serveView(runtime: Runtime, port: number): Promise<ViewServer> {
   const secretPath = randomBytes(24).toString('base64url');
   let oneTimePath: string | undefined = randomBytes(24).toString('base64url');
-  // Set below, once the server listens and its port is known.
-  let origin = '';
 
   async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { method, url, headers } = request;
     // Check the Origin and Host headers to block cross-site requests and DNS rebinding.
-    const isForeign = `http://${headers.host}` !== origin || (headers.origin !== undefined && headers.origin !== origin);
+    const { host = '', origin: sender = `http://${host}` } = headers;
+    const isForeign = !LOOPBACK_HOST.test(host) || sender !== `http://${host}`;
     if (isForeign || checkRepeated(request) !== undefined) return send(response, 403, 'text/plain', 'forbidden\n');
     if (method === 'GET' && oneTimePath !== undefined && url === `/${oneTimePath}`) {
       oneTimePath = undefined;
@@ -109,7 +112,7 @@ export async function serveView(runtime: Runtime, port: number): Promise<ViewSer
     if (method === 'GET' && url === `/${secretPath}/`)
       return send(response, 200, 'text/html', livePage(await readSubject(runtime)));
     if (method === 'POST' && url === `/${secretPath}/call`) return handleCall(runtime, request, response);
-    return send(response, 404, 'text/plain', 'not found\n');
+    return send(response, 404, 'text/plain', NOT_FOUND);
   }
 
   const server = createServer((request, response) => {
@@ -121,7 +124,7 @@ export async function serveView(runtime: Runtime, port: number): Promise<ViewSer
     server.listen(port, HOST, resolve);
   });
   const address = server.address();
-  origin = `http://${HOST}:${typeof address === 'object' && address !== null ? address.port : port}`;
+  const origin = `http://${HOST}:${typeof address === 'object' && address !== null ? address.port : port}`;
   return {
     url: `${origin}/${secretPath}/`,
     once: `${origin}/${oneTimePath}`,
