@@ -48,9 +48,9 @@ test('today shows the current state of the guest', () => {
 test('gives the most specific known reason', () => {
   const why = (more: Partial<GuestCoverage>, ...own: readonly GuestRun[]) =>
     backupProblemReason(guest([], { ...more, runs: own }), 'old');
-  expect(why({}, failed(1, 'no space'), failed(2), ok(3))).toBe('failed 2 times: no space');
-  expect(why({ mayHaveMoreFailures: true }, failed(1), failed(2))).toBe('failed at least 2 times');
-  expect(why({}, failed(1), failed(2))).toBe('failed 2 times');
+  expect(why({}, failed(1, 'no space'), failed(2), ok(3))).toBe('last 2 runs failed: no space');
+  expect(why({ mayHaveMoreFailures: true }, failed(1), failed(2))).toBe('at least the last 2 runs failed');
+  expect(why({}, failed(1), failed(2))).toBe('last 2 runs failed');
   expect(why({}, ok(1), failed(2))).toMatchInlineSnapshot(`"never backed up by job nightly"`);
   expect(why({ targets: [] })).toMatchInlineSnapshot(`"not in any job"`);
   expect(why({ copies: [backup(0)], flaws: ['newest backup is unusable'] })).toMatchInlineSnapshot(`"newest backup is unusable"`);

@@ -3,12 +3,14 @@
  * backup on a storage or datastore. A *run* is known from a task's log.
  */
 
+import { isoTime } from '../../answer/units.ts';
 import type { BackupCopy } from '../../models/backups/copy.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import { type BackupHistory, type GuestRun, lacksWholeLog, runsOn } from '../../models/backups/history/history.ts';
 import { siteOf } from '../../models/backups/safety.ts';
 import { mayHaveUnseen, type Restorable } from '../../models/backups/verdict.ts';
 import { isMultiGuestBackup } from '../../pve/tasks/task-types.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { DEFAULT_ALLOWED_AGE_S } from '../../util/time/schedule.ts';
 
@@ -107,6 +109,14 @@ export function copyCountByDay({ safety }: GuestCoverage, now: number): string |
     const isSecondCopyUnknown = siteCount < 2 && (safety.mayHaveMore || mayHaveUnreadSnapshot(dayStart, usableCopies));
     return isSecondCopyUnknown ? '?' : String(Math.min(9, siteCount));
   });
+}
+
+/** Returns the last failure of each day that had one, as `2027-01-04: VM is locked (backup)`. The newest day comes first. */
+export function failuresByDay({ runs }: GuestCoverage, now: number): readonly string[] {
+  const firstMidnight = (Math.floor(now / DAY) - DAYS + 1) * DAY;
+  const failedRuns = runs.filter(({ ok, time }) => !ok && time >= firstMidnight);
+  const byDate = groupBy(failedRuns, ({ time }) => isoTime(time)?.slice(0, 10));
+  return [...byDate].map(([date, [{ why = 'no reason given' }]]) => `${date}: ${why}`);
 }
 
 function eachDay(now: number, letterFor: (dayStart: number) => string): string {

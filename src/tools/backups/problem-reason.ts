@@ -1,8 +1,8 @@
-/** The `reason` column of check_backup_coverage: the one thing most worth saying about a guest's backups. */
+/** The `reason` column of check_backup_coverage: its last failure, and the one other thing most worth saying. */
 
 import { formatDuration } from '../../answer/units.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
-import { describeDoubts, failureStreak, listCoverageIssues, loggedErrorsText } from '../../models/backups/coverage-issues.ts';
+import { describeDoubts, failedRunsText, listCoverageIssues, loggedErrorsText } from '../../models/backups/coverage-issues.ts';
 import { lossText } from '../../models/backups/left-out.ts';
 import { disabledJobsText } from '../../models/backups/near-miss.ts';
 import { safetyIssues } from '../../models/backups/safety-issues.ts';
@@ -16,6 +16,11 @@ import { isHarmful } from '../../pve/tasks/survived-errors.ts';
  * @param restorable whether the guest could be restored now
  */
 export function backupProblemReason(coverage: GuestCoverage, restorable: Restorable): string | undefined {
+  // A failure counts from the first morning, while the backup before it is still fresh.
+  return [failedRunsText(coverage), findOtherReason(coverage, restorable)].filter(Boolean).join('; ') || undefined;
+}
+
+function findOtherReason(coverage: GuestCoverage, restorable: Restorable): string | undefined {
   const { state, isRecent: isOnSchedule } = coverage;
   if (state === 'incomplete') return lossText(coverage.leftOut);
   const isOnScheduleButUnconfirmed = isOnSchedule && state === 'hidden';
@@ -42,11 +47,8 @@ function describeSafetyIssue({ flaws, safety }: GuestCoverage): string | undefin
 
 function whyMissingOrLate(coverage: GuestCoverage): string | undefined {
   if (coverage.nearMiss?.why === 'disabled') return disabledJobsText(coverage.nearMiss.jobs);
-  const { last: lastFailure, count, mayBeMore } = failureStreak(coverage);
-  if (lastFailure !== undefined) {
-    const times = count === 1 ? 'failed' : `failed ${mayBeMore ? 'at least ' : ''}${count} times`;
-    return lastFailure.why === undefined ? times : `${times}: ${lastFailure.why}`;
-  }
+  // The failure is reason enough.
+  if (failedRunsText(coverage) !== undefined) return undefined;
   // `targets` has the enabled jobs that select the guest, and is undefined if jobs can't be read.
   const { targets, copies: allBackups, usableCopies } = coverage;
   if (targets?.length === 0) return 'not in any job';
