@@ -3,10 +3,13 @@
  * thresholds.
  */
 import type { Gauge } from '../findings/check.ts';
-import { type Answer, rows, text, texts } from './answers.ts';
+import { type Answer, healthRows, rows, text, texts } from './answers.ts';
 
-/** The CSS class for a critical finding, for a warning, and for neither. */
-export type Level = 'bad' | 'warn' | undefined;
+/**
+ * The CSS class for a critical finding, for a warning, and for neither. Neither is drawn grey, so it takes a complete health check.
+ * Otherwise a backup is `unrated`.
+ */
+export type Level = 'bad' | 'warn' | 'unrated' | undefined;
 
 /**
  * Returns the colour of one figure of an object.
@@ -17,14 +20,28 @@ export type Level = 'bad' | 'warn' | undefined;
  */
 export type Alarms = (gauge: Gauge | 'any', on: unknown, fault?: unknown) => Level;
 
-/** By severity, worst first. */
+export const WORST_FIRST: readonly Level[] = ['bad', 'warn', 'unrated', undefined];
+
+/** By severity. */
 const LEVELS: ReadonlyMap<unknown, Level> = new Map([
   ['critical', 'bad'],
   ['warning', 'warn'],
 ]);
 
 export function worstLevel(levels: readonly Level[]): Level {
-  return [...LEVELS.values()].find((level) => levels.includes(level));
+  return WORST_FIRST.find((level) => levels.includes(level));
+}
+
+export function isAlarm(level: Level): boolean {
+  return level === 'bad' || level === 'warn';
+}
+
+/** Whether the health check has answered, and lacked nothing but what a healthy cluster lacks too. */
+export function isHealthComplete(health: Answer | undefined): boolean {
+  return (
+    health !== undefined &&
+    healthRows(health, 'unseen').every((row) => row.spared !== 'guests' && (row.by_design === true || row.spared === 'nodes'))
+  );
 }
 
 /** Adds the colour to a tag with classes, such as `i.swatch`. */
@@ -43,5 +60,6 @@ export function createAlarmLookup(health: Answer | undefined): Alarms {
     const keys = objects.flatMap((on) => [keyOf('any', on), keyOf(gauge, on), keyOf(gauge, on, text(row, 'fault'))]);
     for (const key of keys) levelByKey.set(key, worstLevel([levelByKey.get(key), LEVELS.get(row['severity'])]));
   }
-  return (gauge, on, fault) => levelByKey.get(keyOf(gauge, on, fault));
+  const backupWithoutAlarm = isHealthComplete(health) ? undefined : 'unrated';
+  return (gauge, on, fault) => levelByKey.get(keyOf(gauge, on, fault)) ?? (gauge === 'backup' ? backupWithoutAlarm : undefined);
 }

@@ -1,6 +1,6 @@
 /** Orders the guests of the calendar of backups, so that those in trouble come first. */
 
-import { type Alarms, type Level, worstLevel } from './alarms.ts';
+import { type Alarms, isAlarm, type Level, WORST_FIRST, worstLevel } from './alarms.ts';
 import type { Row } from './answers.ts';
 import { backupLevel, groupByKind } from './backup-map.ts';
 
@@ -11,16 +11,17 @@ export interface BackupGroup {
   readonly isInTrouble: boolean;
 }
 
-const WORST_FIRST: readonly Level[] = ['bad', 'warn', undefined];
-
 function byLevel(a: Level, b: Level): number {
   return WORST_FIRST.indexOf(a) - WORST_FIRST.indexOf(b);
 }
 
-/** Groups the guests by the state of their backups. The groups, and the guests in each, are ordered by their worst alarm. */
+/**
+ * Groups the guests by the state of their backups. The groups, and the guests in each, are ordered by their worst alarm. If some
+ * are unrated, the groups keep the order of their states, or "None found" would come after a warning about a fresh backup.
+ */
 export function groupWorstFirst(guests: readonly Row[], alarms: Alarms): readonly BackupGroup[] {
   const levelOf = (guest: Row): Level => backupLevel(alarms, guest);
-  const hasAlarm = (guest: Row): boolean => levelOf(guest) !== undefined;
+  const hasAlarm = (guest: Row): boolean => isAlarm(levelOf(guest));
   const groupLevel = (group: BackupGroup): Level => worstLevel(group.guests.map(levelOf));
   const sorted = guests.toSorted((a, b) => byLevel(levelOf(a), levelOf(b)));
   const groups = groupByKind(sorted)
@@ -32,5 +33,7 @@ export function groupWorstFirst(guests: readonly Row[], alarms: Alarms): readonl
         { words, guests: group.filter((guest) => !hasAlarm(guest)), isInTrouble: false },
       ];
     });
-  return groups.filter((group) => group.guests.length > 0).sort((a, b) => byLevel(groupLevel(a), groupLevel(b)));
+  const filled = groups.filter((group) => group.guests.length > 0);
+  const hasUnrated = guests.some((guest) => levelOf(guest) === 'unrated');
+  return hasUnrated ? filled : filled.sort((a, b) => byLevel(groupLevel(a), groupLevel(b)));
 }

@@ -1,12 +1,13 @@
 /** The backup map: a cell for each guest, grouped by node, that shows the state of its backups. */
 
-import { thousands } from '../answer/units.ts';
-import { type Freshness, freshnessHeading, freshnessOf } from '../tools/backups/freshness.ts';
+import { shortList, thousands } from '../answer/units.ts';
+import { freshnessHeading, freshnessOf } from '../tools/backups/freshness.ts';
 import { groupBy } from '../util/collections/group-by.ts';
-import { type Alarms, type Level, withLevel, worstLevel } from './alarms.ts';
+import { type Alarms, isAlarm, type Level, withLevel, worstLevel } from './alarms.ts';
 import { type Answer, answerOf, emptyMessage, number, type Question, type Reply, type Row, rows, text, time } from './answers.ts';
-import { age, byName } from './format.ts';
-import { part, partOrPlaceholder, route, type ViewContext } from './parts.ts';
+import { age, byName, count } from './format.ts';
+import { guestLink, part, partOrPlaceholder, route, type ViewContext } from './parts.ts';
+import { andMore, table } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
 
 /**
@@ -19,18 +20,33 @@ const SQUARE_PITCH_PX = 5;
 const SQUARE_PX = 4;
 /** A guest without any backup gets a larger square. */
 const LARGE_SQUARE_PX = 7;
+const MAX_UNFOLDED_FAILURES = 3;
+const MAX_FAILURES = 100;
 
 /** The backup states of a guest, from best to worst. `kind` is also the CSS class of its cell. */
 export const BACKUP_KINDS = [
   { kind: 'fresh', words: 'fresh' },
-  { kind: 'incomplete', words: 'fresh, with volumes left out' },
+  { kind: 'incomplete', words: 'fresh, but lacking a disk or mount point' },
   { kind: 'doubtful', words: 'fresh, but in doubt' },
   { kind: 'fresh-without-job', words: 'in no enabled job, with a fresh backup' },
+  { kind: 'failed', words: 'fresh, but the last run failed' },
   { kind: 'unseen', words: "can't be seen" },
   { kind: 'no-job', words: 'in no enabled job, no fresh backup seen' },
   { kind: 'old', words: 'overdue' },
   { kind: 'none', words: 'none found' },
 ] as const;
+
+type BackupKind = (typeof BACKUP_KINDS)[number]['kind'];
+
+/** On the morning after a failed run, the backup before it is still fresh. Such a guest stands apart from the healthy ones. */
+function kindOf(row: Row): BackupKind {
+  const freshness = freshnessOf(row);
+  return freshness === 'fresh' && hasFailed(row) ? 'failed' : freshness;
+}
+
+function hasFailed(row: Row): boolean {
+  return text(row, 'failure') !== undefined;
+}
 
 /** Whether a guest is known to have no backup, as opposed to backups that the token can't see. */
 export function hasNoBackup(row: Row): boolean {
@@ -60,7 +76,7 @@ export function otherBestCopy(row: Row, now: number): string | undefined {
 
 /** The overview and the list of guests share this question, so that one answer serves both. */
 export function backupStatesQuestion(node?: string): Question {
-  const fields = ['vmid', 'name', 'node', 'state', 'today', ...RESTORE_FIELDS, 'excluded', 'source'];
+  const fields = ['vmid', 'name', 'node', 'state', 'today', 'failure', ...RESTORE_FIELDS, 'excluded', 'source'];
   return { tool: 'check_backup_coverage', args: { fields, node } };
 }
 
@@ -72,7 +88,9 @@ export function backupHeading(answer: Answer): string {
   const guests = rows(answer, 'guests');
   if (guests.length === 0) return `Guests: ${emptyMessage(answer)}.`;
   // On a large cluster the answer may cover only some guests, because some backup servers must be queried one guest at a time.
-  return freshnessHeading(guests, answer['cursor'] === undefined ? 'guest' : 'checked guest');
+  const heading = freshnessHeading(guests, answer['cursor'] === undefined ? 'guest' : 'checked guest');
+  const { length: failedCount } = guests.filter(hasFailed);
+  return failedCount === 0 ? heading : `${heading} The last run failed for ${count(failedCount, 'guest')}.`;
 }
 
 /** @param guestList the reply that lists every guest. Guests whose backups weren't queried are drawn as "can't be seen". */
@@ -84,8 +102,48 @@ export function backupsPart(context: ViewContext, reply: Reply, guestList: Reply
     const uncheckedGuests =
       answer['cursor'] === undefined ? [] : rows(answerOf(guestList), 'guests').filter((row) => !checkedVmids.has(row['vmid']));
     const guests = [...checkedGuests, ...uncheckedGuests];
-    return part(context, 'Backups', backupHeading(answer), guests.length > 0 && backupMap(context, guests, alarms));
+    return part(context, 'Backups', backupHeading(answer), [
+      guests.length > 0 && backupMap(context, guests, alarms),
+      failureList(context, guests.filter(hasFailed)),
+    ]);
   });
+}
+
+/** Gives each error a row, with its guests: a storage that is down fails them all alike. */
+function failureList(context: ViewContext, failedGuests: readonly Row[]): Child {
+  const failures = [...groupBy(failedGuests, (row) => text(row, 'failure')).values()].map(([first, ...others]) => ({
+    ...first,
+    others:
+      others.length > 0 &&
+      `, and ${shortList(
+        others.map(({ vmid }) => String(vmid)),
+        3,
+      )}`,
+  }));
+  const list = table(
+    [
+      ['', (row) => [guestLink(context, row), text(row, 'others')]],
+      ['', (row) => text(row, 'failure'), 'wraps'],
+    ],
+    failures.slice(0, MAX_FAILURES),
+    MAX_UNFOLDED_FAILURES,
+  );
+  return failures.length > 0 && h('div.footnote', list, andMore(failures.length - MAX_FAILURES));
+}
+
+/** Explains the colour of unrated marks, if any is drawn. */
+export function unratedLegend(guests: readonly Row[], alarms: Alarms): Child {
+  const isUnrated = (row: Row): boolean => backupLevel(alarms, row) === 'unrated';
+  const hasMark = (row: Row): boolean => !['fresh', 'unseen', 'no-job'].includes(kindOf(row)) || hasTroubledDay(row);
+  return (
+    guests.some((row) => isUnrated(row) && hasMark(row)) &&
+    h('span', h('i.swatch.old.unrated'), 'not rated without a complete health check')
+  );
+}
+
+/** Whether the guest's strip of days has a bar or a failure. */
+export function hasTroubledDay(row: Row): boolean {
+  return /[on]/.test(text(row, 'days') ?? '') || row['days_failed'] !== undefined || /x/.test(text(row, 'days_verified') ?? '');
 }
 
 /**
@@ -105,10 +163,11 @@ export function hasTooManyToLabel(guests: readonly Row[]): boolean {
 export function backupMap(context: ViewContext, guests: readonly Row[], alarms: Alarms): readonly Element[] {
   const byVmid = [...guests].sort((a, b) => (number(a, 'vmid') ?? 0) - (number(b, 'vmid') ?? 0));
   const byNode = [...groupBy(byVmid, (row) => text(row, 'node') ?? '?')].sort(([a], [b]) => byName(a, b));
-  const legend = groupByKind(guests).map(([{ kind, words }, group]) => {
+  const kinds = groupByKind(guests).map(([{ kind, words }, group]) => {
     const level = worstLevel(group.map((row) => backupLevel(alarms, row)));
     return h('span', h(withLevel(`i.swatch.${kind}`, level)), `${thousands(group.length)} ${words}`);
   });
+  const legend = [kinds, unratedLegend(guests, alarms)];
   if (hasTooManyToLabel(guests)) {
     const blocks = byNode.map(([node, nodeGuests]) => nodeBlock(context, node, nodeGuests, alarms));
     return [h('p.legend.small-squares', legend), h('div.node-blocks', blocks)];
@@ -122,12 +181,12 @@ export function backupMap(context: ViewContext, guests: readonly Row[], alarms: 
 
 /** Returns each backup state that occurs with its guests, from best to worst. */
 export function groupByKind(guests: readonly Row[]): (readonly [(typeof BACKUP_KINDS)[number], readonly Row[]])[] {
-  const groups = BACKUP_KINDS.map((state) => [state, guests.filter((row) => freshnessOf(row) === state.kind)] as const);
+  const groups = BACKUP_KINDS.map((state) => [state, guests.filter((row) => kindOf(row) === state.kind)] as const);
   return groups.filter(([, group]) => group.length > 0);
 }
 
 function guestCell(context: ViewContext, row: Row, level: Level): Child {
-  const kind = freshnessOf(row);
+  const kind = kindOf(row);
   const vmid = number(row, 'vmid') ?? 0;
   const name = text(row, 'name') ?? 'name unknown';
   const words = BACKUP_KINDS.find((each) => each.kind === kind)?.words;
@@ -141,9 +200,9 @@ function guestCell(context: ViewContext, row: Row, level: Level): Child {
  * fresh squares or hatching, and only the guests that differ are drawn over it.
  */
 function nodeBlock(context: ViewContext, node: string, guests: readonly Row[], alarms: Alarms): Element {
-  const squares = guests.map((guest, index): Square => ({ index, kind: freshnessOf(guest), level: backupLevel(alarms, guest) }));
+  const squares = guests.map((guest, index): Square => ({ index, kind: kindOf(guest), level: backupLevel(alarms, guest) }));
   const areAllUnknown = squares.every(({ kind }) => kind === 'unseen');
-  const exceptions = squares.filter(({ kind, level }) => (areAllUnknown ? level !== undefined : kind !== 'fresh'));
+  const exceptions = squares.filter(({ kind, level }) => (areAllUnknown ? isAlarm(level) : kind !== 'fresh'));
   const rowCount = Math.ceil(guests.length / SQUARES_PER_ROW);
   const drawing = h(
     'svg',
@@ -160,13 +219,13 @@ function nodeBlock(context: ViewContext, node: string, guests: readonly Row[], a
 
 interface Square {
   readonly index: number;
-  readonly kind: Freshness;
+  readonly kind: BackupKind;
   readonly level: Level;
 }
 
 /** A square is either hatched or filled with its alarm's colour. */
 function squareClasses({ kind, level }: Square): string {
-  const isHatched = kind === 'unseen' && level === undefined;
+  const isHatched = kind === 'unseen' && !isAlarm(level);
   return `${isHatched ? 'unseen-squares' : 'marked'} ${kind} ${level ?? ''}`;
 }
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { columns, drawnAt, LIVE_PAGE, visible } from '../../test/support/drawn.ts';
+import { columns, drawnAt, LIVE_PAGE, lineOf, visible } from '../../test/support/drawn.ts';
 import { type Child, toHtml, toText } from './tree.ts';
 import { viewAt } from './views.ts';
 
@@ -11,7 +11,7 @@ test.each([
   const drawn = drawnAt('backups', { Backups: { guests: columns({ vmid: 100, state, days }) } });
   const samples = toHtml(visible(drawn, 'i')).match(/(?<=class="swatch )[^"]+/g);
   expect(samples).toEqual(['backed-up', 'still-fresh', 'old', 'none', 'unseen', ...extraSamples]);
-  expect(toText(drawn).includes('grey bars raise no alarm')).toBe(state === 'no-job');
+  expect(toText(drawn).includes('grey marks raise no alarm')).toBe(state === 'no-job');
 });
 
 const FRESH = { node: 'pve1', state: 'covered', today: 'fresh', days: 'bb' };
@@ -57,9 +57,42 @@ test('each day tells its date in UTC and what happened, and today gives the reas
   const guest = { ...FRESH, vmid: 100, days: '?bfo', days_verified: '-v--', days_copies: '0200', reason: 'job failed' };
   const drawn = drawnAt('backups', { Backups: { as_of: '2027-01-02T23:59:00Z', guests: columns(guest) } });
   expect(visible(drawn, 'i').flatMap(({ attributes }) => attributes['aria-label'] ?? [])).toEqual([
-    '30 Dec: not known',
-    '31 Dec: backed up that day, verified, in two places',
-    '1 Jan: earlier one still fresh',
-    '2 Jan: too old; job failed',
+    '100, 30 Dec: not known',
+    '100, 31 Dec: backed up that day, verified, in two places',
+    '100, 1 Jan: earlier one still fresh',
+    '100, 2 Jan: too old; job failed',
   ]);
+});
+
+const UNREAD = { unseen: columns({ what: ['backups'], why: 'time ran out', kind: 'timeout' }) };
+const SOME_GUESTS = { unseen: columns({ what: ['settings'], spared: 'guests', by_design: true }) };
+const levelOf = (drawn: Child, vmid: number) => visible(lineOf(drawn, vmid), 'span')[0]?.attributes['class'];
+
+test.each([
+  ['is complete', {}, ['2', '1'], 'day-strip'],
+  [
+    'lacks only what a healthy cluster lacks',
+    { unseen: columns({ what: ['images'], by_design: true }) },
+    ['2', '1'],
+    'day-strip',
+  ],
+  ['is incomplete', UNREAD, ['1', '2'], 'day-strip unrated'],
+  ['covers only some guests', SOME_GUESTS, ['1', '2'], 'day-strip unrated'],
+])('if the health check %s, a guest without a backup or an alarm is ranked and coloured so', (_, health, order, level) => {
+  const guests = columns(
+    { ...FRESH, vmid: 1, state: 'no-usable-backup-found', today: 'none', days: 'nn' },
+    { ...FRESH, vmid: 2 },
+  );
+  const drawn = drawnAt('backups', { Backups: { guests }, Health: { ...alarmsOn([2, 'warning']), ...health } });
+  expect([namedIn(drawn), levelOf(drawn, 1), levelOf(drawn, 2)]).toEqual([order, level, 'day-strip warn']);
+  expect([/grey marks/.test(toText(drawn)), /not rated/.test(toText(drawn))]).toEqual([
+    level === 'day-strip',
+    level !== 'day-strip',
+  ]);
+  expect(toText(drawn).includes('time ran out')).toBe(health === UNREAD);
+});
+
+test("an incomplete health check doesn't put healthy guests among those in trouble", () => {
+  const drawn = drawnAt('backups', { Backups: { guests: columns(...many(80, FRESH)) }, Health: UNREAD });
+  expect([namedIn(drawn), /not rated/.test(toText(drawn))]).toEqual([[], false]);
 });

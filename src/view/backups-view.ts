@@ -4,7 +4,7 @@ import { LABELS } from '../answer/text-lines.ts';
 import { formatDuration, thousands } from '../answer/units.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { capitalise } from '../util/words/capitalise.ts';
-import { type Alarms, createAlarmLookup, type Level, withLevel, worstLevel } from './alarms.ts';
+import { type Alarms, createAlarmLookup, isHealthComplete, type Level, withLevel, worstLevel } from './alarms.ts';
 import {
   type Answer,
   answerOf,
@@ -47,9 +47,9 @@ const MAX_UNFOLDED_JOBS = 12;
 const MAX_UNFOLDED_ORPHANS = 8;
 
 /** The columns that `dayStrip` and `sourceNote` draw. */
-export const DAY_FIELDS = ['state', 'days', 'days_verified', 'days_copies', 'source'];
+export const DAY_FIELDS = ['name', 'state', 'days', 'days_verified', 'days_copies', 'days_failed', 'failure', 'source'];
 
-const fields = ['vmid', 'name', 'node', 'today', ...DAY_FIELDS, 'reason', ...RESTORE_FIELDS, 'excluded', 'second_copy'];
+const fields = ['vmid', 'node', 'today', ...DAY_FIELDS, 'reason', ...RESTORE_FIELDS, 'excluded'];
 
 export function backupQuestions(node: string | undefined): Readonly<Record<string, Question>> {
   return {
@@ -62,10 +62,9 @@ export function backupQuestions(node: string | undefined): Readonly<Record<strin
 export function drawBackups(context: ViewContext, replies: Replies, node?: string): readonly Element[] {
   const answer = answerOf(replies['Backups']);
   const title = answer === undefined ? placeholderTitle(replies['Backups'], 'the backups') : backupHeading(answer);
-  return [
-    drawHeader(context, withoutHealthAnswer(replies), title, node !== undefined && `${node} · `),
-    backupsBody(context, replies),
-  ];
+  // The health check's gaps matter here if they leave backups unrated.
+  const shownReplies = isHealthComplete(answerOf(replies['Health'])) ? withoutHealthAnswer(replies) : replies;
+  return [drawHeader(context, shownReplies, title, node !== undefined && `${node} · `), backupsBody(context, replies)];
 }
 
 /**
@@ -151,13 +150,12 @@ function calendar(
 
 function guestLine(context: ViewContext, row: Row, level: Level, now: number): Element {
   const lastBackup = time(row, 'last_backup');
-  const reason = text(row, 'reason') ?? (text(row, 'second_copy') === 'no' && 'no second copy');
   return h(
     'tr',
     h('th', guestLink(context, row)),
     h('td', dayStrip(row, level, now)),
     h('td.number', lastBackup === undefined ? '–' : age(now - lastBackup)),
-    h('td.reason.muted', [reason, otherBestCopy(row, now)].filter(Boolean).join('; ') || undefined),
+    h('td.reason.muted', [text(row, 'reason'), otherBestCopy(row, now)].filter(Boolean).join('; ') || undefined),
   );
 }
 
@@ -177,7 +175,9 @@ function historyByNode(context: ViewContext, guests: readonly Row[], alarms: Ala
   const nodeRows = shown.map(({ node, guests: nodeGuests, days, today }) => {
     const name = link(context, route('backups', node), node, ' ', muted(nodeGuests.length));
     const level = worstLevel(nodeGuests.map((row) => backupLevel(alarms, row)));
-    const cells = lastDays(now, dayCount).map((date, index) => heatCell(date, days[index], nodeGuests.length));
+    const cells = lastDays(now, dayCount).map((date, index) =>
+      heatCell(`${node}, ${date.join(' ')}`, days[index], nodeGuests.length),
+    );
     return h(
       'tr',
       h('th', name),
@@ -210,14 +210,14 @@ function countWithoutFreshBackup(guests: readonly Row[], dayIndex: number): numb
  * Draws one day of a node: hatched if unknown, fresh if no guest is affected, and otherwise in one of three shades, by
  * the share of affected guests.
  */
-function heatCell(date: readonly unknown[], affected: number | undefined, guestCount: number): Element {
-  if (affected === undefined) return dayCell('unseen', date, 'not known');
+function heatCell(subject: string, affected: number | undefined, guestCount: number): Element {
+  if (affected === undefined) return dayCell('unseen', subject, 'not known');
   const words = `no fresh backup found for ${thousands(affected)} of ${count(guestCount, 'guest')}`;
-  if (affected === 0) return dayCell('still-fresh', date, words);
+  if (affected === 0) return dayCell('still-fresh', subject, words);
   const figure = affected > 999 ? `${Math.round(affected / 1000)}k` : affected;
   const share = affected / guestCount;
-  if (share < 0.05) return dayCell('share-low', date, words, figure);
-  return dayCell(share < 0.15 ? 'share-medium' : 'share-high', date, words, figure);
+  if (share < 0.05) return dayCell('share-low', subject, words, figure);
+  return dayCell(share < 0.15 ? 'share-medium' : 'share-high', subject, words, figure);
 }
 
 function jobsPart(context: ViewContext, reply: Replies[string]): Child {

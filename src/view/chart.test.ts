@@ -46,15 +46,16 @@ test('each chart has its time axis and a readout for each point, and no memory a
       percentages: columns({ series: 'cpu' }),
       sizes: columns({ series: 'mem', min_bytes: 3 * GIB, max_bytes: 4.05 * GIB, limit_bytes: 4 * GIB }),
       points: columns(...points),
+      span: { to: '2026-12-25T03:00:00Z' },
     },
   });
   const plots = visible(drawn, 'div').filter(({ attributes }) => attributes['class'] === 'plot');
   const axes = plots.map((plot) => visible(plot, 'svg').filter(({ attributes }) => attributes['class'] === 'time-axis').length);
   expect(axes).toEqual([1, 1]);
   expect(JSON.parse(String(plots[1]?.attributes['data-readouts']))).toEqual([
-    ['0%', expect.stringMatching(/ 4 GiB$/)],
+    ['16.67%', expect.stringMatching(/ 4 GiB$/)],
     ['50%', expect.stringMatching(/nothing recorded$/)],
-    ['100%', expect.stringMatching(/ 3 GiB$/)],
+    ['83.33%', expect.stringMatching(/ 3 GiB$/)],
   ]);
   expect(toText(visible(drawn, 'h1'))).toContain('75 to 100%');
 });

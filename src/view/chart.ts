@@ -1,13 +1,12 @@
 /** Charts over time that stay sharp at any width. */
 import { nice, ticks } from 'd3-array';
-import type { Period } from '../util/time/period.ts';
-import { shortTime } from './format.ts';
+import { lengthOf, type Period } from '../util/time/period.ts';
+import { shortPeriod } from './format.ts';
 import { axisPosition, timeAxis, timeGrid } from './time-axis.ts';
-import { type Child, type Element, h } from './tree.ts';
+import { ARIA_HIDDEN, type Child, type Element, h } from './tree.ts';
 
-/** What a chart says while the pointer is near this time. */
-interface Readout {
-  readonly at: number;
+/** What a chart says about a period or a moment, while the pointer is near it. */
+interface Readout extends Period {
   readonly words: string;
 }
 
@@ -19,15 +18,25 @@ interface Frame {
   readonly readouts: readonly Readout[];
 }
 
-/** Gives a drawing its time axis, and the elements that `browser/pointer.ts` moves. */
+function middleOf({ from, to }: Period): number {
+  return (from + to) / 2;
+}
+
+/**
+ * Gives a drawing its time axis, and the elements that `browser/pointer.ts` moves. For the keyboard and screen readers it is a
+ * slider over its readouts, which begins at the newest.
+ */
 export function withChartFrame({ label, height, period, readouts }: Frame, ...drawing: readonly Child[]): Element {
-  const positionedReadouts = readouts.map(({ at, words }) => [axisPosition(period, at), `${shortTime(at)} · ${words}`]);
+  const positionedReadouts = readouts
+    .toSorted((a, b) => a.from - b.from)
+    .map((readout) => [axisPosition(period, middleOf(readout)), `${shortPeriod(readout)} · ${readout.words}`]);
   const pointer = h('svg.pointer', h('line', { y2: '100%' }), h('text', { y: -4 }));
-  const attributes = { width: '100%', height, role: 'img', 'aria-label': label };
+  const last = readouts.length - 1;
+  const asSlider = { role: 'slider', tabindex: 0, 'aria-label': label, 'aria-valuemax': last, 'aria-valuenow': last };
   return h(
     'div.plot',
-    { 'data-readouts': JSON.stringify(positionedReadouts) },
-    h('svg', attributes, timeGrid(period), drawing, pointer),
+    { ...asSlider, 'data-readouts': JSON.stringify(positionedReadouts) },
+    h('svg', { ...ARIA_HIDDEN, width: '100%', height }, timeGrid(period), drawing, pointer),
     timeAxis(period),
   );
 }
@@ -55,8 +64,8 @@ export function chooseScale(highest: number, limit: number | undefined, isBinary
   return { top, marks: ticks(0, top / unit, TARGET_MARK_COUNT).map((mark) => mark * unit) };
 }
 
-export interface Sample {
-  readonly at: number;
+/** The values of one interval. They are drawn at its middle. */
+export interface Sample extends Period {
   /** Undefined where nothing was measured. */
   readonly average: number | undefined;
   readonly low: number | undefined;
@@ -76,17 +85,15 @@ export function lineChart({ samples, scale, warn, format, ...frame }: LineChart)
   const { period, height } = frame;
   const toPixelY = (value: number): number => Number((height * (1 - value / scale.top)).toFixed(1));
   const pathPoints = (run: readonly Sample[], key: 'average' | 'low' | 'high'): string =>
-    run.map((sample) => `${sample.at - period.from} ${toPixelY(sample[key] ?? sample.average ?? 0)}`).join('L');
+    run.map((sample) => `${middleOf(sample) - period.from} ${toPixelY(sample[key] ?? sample.average ?? 0)}`).join('L');
   // Build the SVG paths. A band's outline runs along the highest values, and back along the lowest.
   const runs = measuredRuns(samples);
   const bands = runs.map((run) => `M${pathPoints(run, 'high')}L${pathPoints(run.toReversed(), 'low')}z`);
   // With its round caps, `h0` shows a single point as a dot.
   const lines = runs.map((run) => `M${pathPoints(run, 'average')}h0`);
-  // A missing sample is hatched halfway to each of its neighbours.
-  const gaps = samples.map(({ at, average }, index) => {
-    const [before, after] = [samples[index - 1]?.at ?? at, samples[index + 1]?.at ?? at];
-    const width = axisPosition(period, period.from + (after - before) / 2);
-    return average === undefined && h('rect.unrecorded', { x: axisPosition(period, (before + at) / 2), width, height });
+  const gaps = samples.map((sample) => {
+    const width = axisPosition(period, period.from + lengthOf(sample));
+    return sample.average === undefined && h('rect.unrecorded', { x: axisPosition(period, sample.from), width, height });
   });
   // Within the curves, x is in seconds since the period began, and the browser stretches that to the chart's width.
   const viewBox = `0 0 ${period.to - period.from || 1} ${height}`;

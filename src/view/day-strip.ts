@@ -1,9 +1,10 @@
 /** A guest's backups day by day, as a strip of cells, and the legend for it. */
 
+import { isoTime } from '../answer/units.ts';
 import { DAY } from '../util/time/durations.ts';
 import { type Alarms, type Level, withLevel, worstLevel } from './alarms.ts';
-import { type Row, text } from './answers.ts';
-import { backupLevel, hasNoBackup } from './backup-map.ts';
+import { type Row, text, texts } from './answers.ts';
+import { backupLevel, hasNoBackup, hasTroubledDay, unratedLegend } from './backup-map.ts';
 import { shortTime } from './format.ts';
 import { replaceTimes } from './local-time.ts';
 import { type Element, h } from './tree.ts';
@@ -18,7 +19,8 @@ const WORDS: Readonly<Record<string, string>> = {
   old: 'too old',
   none: 'none found',
   unseen: 'not known',
-  incomplete: 'volumes left out',
+  incomplete: 'lacks a disk or mount point',
+  failed: 'a run failed',
   verified: 'verified',
   damaged: 'failed verification',
   'second-copy': 'in two places',
@@ -49,56 +51,76 @@ export function lastDays(now: number, dayCount: number): readonly (readonly [day
   });
 }
 
-/** Draws a cell that shows its date and its words while it is pointed at or has the focus. */
-export function dayCell(classes: string, date: readonly unknown[], words: string, figure?: string | number): Element {
-  return h(`i.${classes}`, { role: 'img', tabindex: -1, 'aria-label': `${date.join(' ')}: ${words}` }, figure);
+/**
+ * Draws a cell that shows its words while it is pointed at or has the focus.
+ *
+ * @param subject whose day it is, and which: `120 nextcloud, 5 Jan`
+ */
+export function dayCell(classes: string, subject: string, words: string, figure?: string | number): Element {
+  return h(`i.${classes}`, { role: 'img', tabindex: -1, 'aria-label': `${subject}: ${words}` }, figure);
 }
 
 /**
- * Draws one cell per day. Only today's has the reason, which is about the present. If the verdict is "none found" although a
+ * Draws one cell per day. Today's has the reason, which is about the present, and any day the error of a run that failed on it. If the verdict is "none found" although a
  * storage wasn't read, the answer calls each day unknown. Those days get the verdict too, with that doubt in their words.
  */
 export function dayStrip(row: Row, level: Level, now: number): Element {
   const [days = '', verified = '', copies = ''] = [text(row, 'days'), text(row, 'days_verified'), text(row, 'days_copies')];
+  const guest = [row['vmid'], row['name']].join(' ').trim();
   const isNoneSeen = hasNoBackup(row) && row['today'] === 'unseen';
   const cells = lastDays(now, days.length).map((date, index) => {
     const takesVerdict = isNoneSeen && days.charAt(index) === '?';
     const dayClass = takesVerdict ? 'none' : (DAY_CLASSES[days.charAt(index)] ?? 'unseen');
+    const failure = findFailure(row, now - (days.length - 1 - index) * DAY);
     const classes = [
       dayClass,
       row['state'] === 'incomplete' && dayClass === 'backed-up' ? 'incomplete' : undefined,
       VERIFICATION_CLASSES[verified.charAt(index)],
       Number(copies.charAt(index)) > 1 ? 'second-copy' : undefined,
+      failure === undefined ? undefined : 'failed',
     ].filter((name) => name !== undefined);
     const reason = index === days.length - 1 ? text(row, 'reason') : undefined;
-    const words = classes.map((name) => WORDS[name]).join(', ') + (takesVerdict ? ', but not all backups can be seen' : '');
-    return dayCell(
-      classes.join('.'),
-      date,
-      reason === undefined ? words : `${words}; ${replaceTimes(reason, shortTime).join('')}`,
-    );
+    const words = classes.map((name) => WORDS[name]).join(', ');
+    // Today's reason quotes the last run's error already.
+    const error = failure === undefined || reason?.includes(failure) ? '' : `: ${failure}`;
+    const doubt = takesVerdict && 'not all backups can be seen';
+    const clauses = [words + error, doubt, reason && replaceTimes(reason, shortTime).join('')];
+    return dayCell(classes.join('.'), `${guest}, ${date.join(' ')}`, clauses.filter(Boolean).join('; '));
   });
   return h(withLevel('span.day-strip', level), cells);
 }
 
+/** Returns the error of a run that failed on the day (in UTC) of this time. */
+function findFailure(row: Row, at: number): string | undefined {
+  const prefix = `${isoTime(at)?.slice(0, 10)}: `;
+  return texts(row, 'days_failed')
+    .find((entry) => entry.startsWith(prefix))
+    ?.slice(prefix.length);
+}
+
 /** Each entry's sample takes the worst colour among the guests that have such a day. */
 export function drawLegend(guests: readonly Row[], alarms: Alarms): Element {
+  const drawSample = (cssClass: string, guestsWithIt: readonly Row[]): Element => {
+    const level = worstLevel(guestsWithIt.map((row) => backupLevel(alarms, row)));
+    return h('span', h(withLevel(`i.swatch.${cssClass}`, level)), WORDS[cssClass.split('.').at(-1) ?? '']);
+  };
   const drawEntry = (cssClass: string): Element => {
     const [column = '', letter = ''] = COLUMN_AND_LETTER_BY_CLASS[cssClass] ?? [];
     const hasSuchDay = (row: Row) => text(row, column)?.includes(letter) || (cssClass === 'none' && hasNoBackup(row));
-    const levels = guests.filter(hasSuchDay).map((row) => backupLevel(alarms, row));
-    return h('span', h(withLevel(`i.swatch.${cssClass}`, worstLevel(levels))), WORDS[cssClass.split('.').at(-1) ?? '']);
+    return drawSample(cssClass, guests.filter(hasSuchDay));
   };
   const hasServerData = guests.some((row) => text(row, 'days_verified') !== undefined);
-  const incompleteLevels = guests.filter((row) => text(row, 'state') === 'incomplete').map((row) => backupLevel(alarms, row));
-  const hasGreyBars = guests.some((row) => /[on]/.test(text(row, 'days') ?? '') && backupLevel(alarms, row) === undefined);
+  const incomplete = guests.filter((row) => text(row, 'state') === 'incomplete');
+  const failed = guests.filter((row) => row['days_failed'] !== undefined);
+  const hasGreyMarks = guests.some((row) => hasTroubledDay(row) && backupLevel(alarms, row) === undefined);
   return h(
-    'p.legend',
+    'p.legend.days',
     Object.values(DAY_CLASSES).map(drawEntry),
-    incompleteLevels.length > 0 &&
-      h('span', h(withLevel('i.swatch.backed-up.incomplete', worstLevel(incompleteLevels))), WORDS['incomplete']),
+    failed.length > 0 && drawSample('failed', failed),
+    incomplete.length > 0 && drawSample('backed-up.incomplete', incomplete),
     hasServerData && SERVER_SAMPLES.map(drawEntry),
-    hasGreyBars && h('span.muted', 'grey bars raise no alarm'),
+    unratedLegend(guests, alarms),
+    hasGreyMarks && h('span.muted', 'grey marks raise no alarm'),
     h('span.muted', 'days in UTC'),
   );
 }

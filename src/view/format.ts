@@ -2,6 +2,7 @@
 
 import { formatDuration, thousands } from '../answer/units.ts';
 import { DAY, MINUTE } from '../util/time/durations.ts';
+import type { Period } from '../util/time/period.ts';
 import { offsetText } from '../util/time/zone.ts';
 import { capitalise } from '../util/words/capitalise.ts';
 
@@ -47,6 +48,15 @@ export function shortTime(epochSeconds: number, hasSeconds = false): string {
   const month = date.toDateString().slice(4, 7);
   const clock = date.toTimeString().slice(0, hasSeconds ? 8 : 5);
   return `${date.getDate()} ${month}, ${clock} ${offsetAt(epochSeconds)}`;
+}
+
+/** Formats a period as `4 Jan, 23:00 to 5 Jan, 02:00 UTC+1`. It repeats neither the date nor the offset, if they stay the same. */
+export function shortPeriod({ from, to }: Period): string {
+  const [start, end] = [shortTime(from), shortTime(to)];
+  if (start === end) return start;
+  const isSameDay = start.split(',')[0] === end.split(',')[0];
+  const isSameOffset = offsetAt(from) === offsetAt(to);
+  return `${isSameOffset ? start.replace(/ UTC.*/, '') : start} to ${isSameDay ? end.replace(/.*, /, '') : end}`;
 }
 
 /** Sorts `pve2` before `pve10`. */

@@ -1,7 +1,7 @@
 /** The page of one guest: its findings, incidents, backups, load and hardware. */
 
 import { formatBytes, formatDuration } from '../answer/units.ts';
-import { lengthOf } from '../util/time/period.ts';
+import { lengthOf, periodOf } from '../util/time/period.ts';
 import { type Alarms, createAlarmLookup } from './alarms.ts';
 import {
   type Answer,
@@ -25,7 +25,7 @@ import { count } from './format.ts';
 import { guestFindings } from './guest-findings.ts';
 import { drawHeader } from './header.ts';
 import { type Frame, guestIncidents, incidentsQuestion } from './incidents-view.ts';
-import { periodOf, seriesPanels } from './metrics-view.ts';
+import { type Interval, intervalsOf, seriesPanels } from './metrics-view.ts';
 import { link, part, partOrPlaceholder, placeholderPart, placeholderTitle, route, type ViewContext } from './parts.ts';
 import { formatted, table } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
@@ -78,6 +78,7 @@ function guestTitle(answer: Answer): string {
   const subject = record(answer['subject']);
   const status = text(subject, 'status') ?? 'unknown';
   const name = text(subject, 'name') ?? `Guest ${text(subject, 'id')}`;
+  if (record(answer['guest'])['template'] === true) return `${name} is a template.`;
   if (status === 'unknown') return `The state of ${name} is unknown.`;
   return `${name} ${STATE_WORDING[text(subject, 'condition') ?? status] ?? `is ${status}`}.`;
 }
@@ -148,9 +149,9 @@ function backupsPart(context: ViewContext, reply: Replies[string], alarms: Alarm
 
 function loadPart(context: ViewContext, reply: Replies[string], vmid: number): Child {
   return partOrPlaceholder(context, 'Load', reply, (answer) => {
-    const points = sinceFirstMeasured(rows(answer, 'points'));
-    const panels = seriesPanels(answer, ['cpu', 'mem'], points);
-    const heading = panels.length === 0 ? 'no measurements to show' : `last ${formatDuration(lengthOf(periodOf(points)))}`;
+    const intervals = sinceFirstMeasured(intervalsOf(answer));
+    const panels = seriesPanels(answer, ['cpu', 'mem'], intervals);
+    const heading = panels.length === 0 ? 'no measurements to show' : `last ${formatDuration(lengthOf(periodOf(intervals)))}`;
     const metricsLink = link(context, route('metrics', 'guest', vmid, 'week'), 'More metrics and longer periods ›');
     return part(context, 'Load', heading, [panels, mutedLine(metricsLink)]);
   });
@@ -160,9 +161,9 @@ function loadPart(context: ViewContext, reply: Replies[string], vmid: number): C
  * Drops the points before the first measurement, or a new guest's chart would be almost all hatching. One point without data
  * stays, to show where its history begins.
  */
-function sinceFirstMeasured(points: readonly Row[]): readonly Row[] {
-  const first = points.findIndex((point) => number(point, 'cpu_pct') !== undefined);
-  return points.slice(Math.max(0, first - 1));
+function sinceFirstMeasured(intervals: readonly Interval[]): readonly Interval[] {
+  const first = intervals.findIndex(({ point }) => number(point, 'cpu_pct') !== undefined);
+  return intervals.slice(Math.max(0, first - 1));
 }
 
 function pendingPart(context: ViewContext, answer: Answer): Child {
@@ -176,6 +177,20 @@ function pendingPart(context: ViewContext, answer: Answer): Child {
   );
 }
 
+/** Why a running VM reports no address, by the state of its agent. */
+const AGENT_WORDING: Readonly<Record<string, string>> = {
+  disabled: 'no agent',
+  'not responding': 'agent not responding',
+  enabled: "agent couldn't be asked",
+  responding: 'the agent reports none',
+};
+
+function describeMissingAddress(answer: Answer): string {
+  const { status, agent } = record(answer['guest']);
+  const why = status === 'stopped' ? 'not running' : AGENT_WORDING[String(agent)];
+  return why === undefined ? 'no known address' : `no known address (${why})`;
+}
+
 function networkPart(context: ViewContext, answer: Answer): Child {
   const nics = rows(answer, 'nics');
   const addresses = rows(answer, 'addresses');
@@ -185,8 +200,9 @@ function networkPart(context: ViewContext, answer: Answer): Child {
   const addressLines = (nic: Row) =>
     addresses.filter((row) => text(row, 'nic') === text(nic, 'nic')).flatMap((row) => [text(row, 'address'), h('br')]);
   const firewall = text(record(answer['firewall']), 'state');
+  const heading = addresses.length === 0 ? describeMissingAddress(answer) : count(addresses.length, 'address', 'addresses');
   const vlan = (row: Row) => (number(row, 'vlan') === undefined ? '' : `, VLAN ${number(row, 'vlan')}`);
-  return part(context, 'Network', addresses.length === 0 ? 'no known address' : count(addresses.length, 'address', 'addresses'), [
+  return part(context, 'Network', heading, [
     table(
       [
         ['', (row) => text(row, 'nic')],

@@ -3,7 +3,7 @@
 import { formatBytes, thousands } from '../answer/units.ts';
 import { rankOf, SEVERITIES } from '../findings/severity.ts';
 import { groupBy } from '../util/collections/group-by.ts';
-import { type Alarms, createAlarmLookup } from './alarms.ts';
+import { type Alarms, createAlarmLookup, isHealthComplete } from './alarms.ts';
 import {
   type Answer,
   answerOf,
@@ -113,8 +113,9 @@ function drawMatches(context: ViewContext, replies: Replies, { choice, hasAddres
     return worst === undefined ? SEVERITIES.length : rankOf(severityOf(worst));
   };
   const guests = selectAndSort(rows(matches, 'guests'), choice, worstRank);
-  // Without the health check's answer, any guest may have an alarm.
-  const isMuted = (guest: Row): boolean => isOff(guest) && health !== undefined && alarms('any', guest['vmid']) === undefined;
+  // Without a complete health check, any guest may have an alarm.
+  const isRated = isHealthComplete(health);
+  const isMuted = (guest: Row): boolean => isOff(guest) && isRated && alarms('any', guest['vmid']) === undefined;
   return [
     status(describeMatches(guests)),
     replies['Backups'] === undefined && loadingBar('Backups'),

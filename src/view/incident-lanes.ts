@@ -1,19 +1,20 @@
 /** The timeline of incidents: a horizontal lane for each node, hatched where its journal wasn't read. */
 
+import { isoMinute } from '../answer/units.ts';
 import { groupBy } from '../util/collections/group-by.ts';
-import type { Period } from '../util/time/period.ts';
+import { lengthOf, type Period } from '../util/time/period.ts';
 import { type Answer, number, type Row, record, rows, text, texts, time } from './answers.ts';
 import { muted } from './elements.ts';
 import { byName, shortTime } from './format.ts';
 import { axisPosition, timeAxis, timeGrid } from './time-axis.ts';
 import { ARIA_HIDDEN, type Child, type Element, h } from './tree.ts';
 
-/** SVG paths around the origin: a circle, a triangle, a square and a flag. Later ones are drawn over earlier ones. */
+/** SVG paths around the origin: a circle, a triangle, a square and a flag. Later ones get a lane's upper rows. */
 const SHAPES: Readonly<Record<string, string>> = {
   info: 'M-4 0a4 4 0 1 0 8 0a4 4 0 1 0-8 0',
   warning: 'M0-5.5l5.5 10h-11z',
   error: 'M-4.5-4.5h9v9h-9z',
-  reboot: 'M-1.5 12v-24h12l-3 4 3 4h-9v16z',
+  reboot: 'M-1.5 8v-16h11l-3 4 3 4h-8v8z',
 };
 const JOURNAL_GAP_WORDING: Readonly<Record<string, string>> = {
   partly: 'partly read',
@@ -22,6 +23,14 @@ const JOURNAL_GAP_WORDING: Readonly<Record<string, string>> = {
 };
 /** With more, the axis below is out of sight, so there is one above too. */
 const MAX_LANES_WITH_ONE_AXIS = 12;
+
+const ROW_PX = 18;
+/** The room above a lane's first row and below its last. */
+const PADDING_PX = 5;
+/** The share of a lane that a mark needs on a phone, with room for a finger. */
+const MARK_WIDTH = 0.06;
+/** Limit: further incidents of the same time share a lane's last row, and are reached through the list. */
+const MAX_ROWS = 12;
 
 export function isReboot(incident: Row): boolean {
   return incident['boot'] !== undefined;
@@ -36,8 +45,20 @@ export function incidentNodes(incident: Row): readonly string[] {
   return nodes.length > 0 ? nodes : [text(incident, 'node') ?? ''];
 }
 
-export function incidentElementId(incident: Row): string {
-  return `incident-${incident['id']}`;
+/**
+ * Returns the incidents, each with an `anchor`: the id of its element, which a later answer gives it too. The tool's `id` is only a
+ * position, and a lasting incident's `time` moves with the period. So the title names it, with the time only for a reboot or
+ * a namesake of an older incident.
+ */
+export function incidentsOf(answer: Answer): readonly Row[] {
+  const oldestFirst = rows(answer, 'incidents').toSorted((a, b) => (time(a, 'time') ?? 0) - (time(b, 'time') ?? 0));
+  return [...groupBy(oldestFirst, titleOf)].flatMap(([title, namesakes]) =>
+    namesakes.map((incident, index) => {
+      const needsTime = index > 0 || isReboot(incident);
+      const name = needsTime ? `${title} ${isoMinute(Math.min(...incidentTimes(incident)))}` : title;
+      return { ...incident, anchor: name.replace(/[^\p{L}\d]+/gu, '-') };
+    }),
+  );
 }
 
 function shapeName(row: Row): string {
@@ -72,7 +93,7 @@ export function incidentLanes(answer: Answer, linkTo: (node: string) => Child): 
   const period = { from: time(record(answer['period']), 'from') ?? 0, to: time(record(answer['period']), 'to') ?? 0 };
   const journalByNode = new Map(rows(answer, 'nodes').map((row) => [text(row, 'node') ?? '', row]));
   // Put an incident in the lane of each node that it involves, but a reboot only in that of the node that rebooted.
-  const incidentsOnNodes = rows(answer, 'incidents').flatMap((row) =>
+  const incidentsOnNodes = incidentsOf(answer).flatMap((row) =>
     (isReboot(row) ? [text(row, 'node') ?? ''] : incidentNodes(row)).map((node) => ({ node, row })),
   );
   const byNode = groupBy(incidentsOnNodes, ({ node }) => node);
@@ -91,38 +112,55 @@ export function incidentLanes(answer: Answer, linkTo: (node: string) => Child): 
 
 /** A lane is hidden from screen readers and the keyboard, because the list below it has the same information. */
 function drawLane(period: Period, grid: Child, journal: Row, incidents: readonly Row[]): Element {
-  const drawingOrder = (incident: Row): number => Object.keys(SHAPES).indexOf(shapeName(incident));
+  const markRows = arrangeInRows(period, incidents);
+  const height = 2 * PADDING_PX + ROW_PX * Math.max(1, markRows.length);
   // The hatching runs from the period's start to where the journal was read from, or to the end if none of it was.
-  const unreadSpan = { y: 11, height: 6, width: axisPosition(period, time(journal, 'journal_from') ?? period.to) };
+  const unreadSpan = { y: height / 2 - 3, height: 6, width: axisPosition(period, time(journal, 'journal_from') ?? period.to) };
   return h(
     'svg',
-    ARIA_HIDDEN,
+    { ...ARIA_HIDDEN, height },
     grid,
     h('line.grid-line', { x2: '100%', y1: '50%', y2: '50%' }),
     journal['journal'] !== 'read' && h('rect.unrecorded', unreadSpan),
-    incidents.toSorted((a, b) => drawingOrder(a) - drawingOrder(b)).map((incident) => drawMarks(period, incident)),
+    markRows.map((row, index) => row.map((incident) => drawMarks(period, incident, PADDING_PX + ROW_PX * (index + 0.5)))),
   );
+}
+
+/** Puts each incident into the first row in which its marks cover no other's. Reboots and errors choose first. */
+function arrangeInRows(period: Period, incidents: readonly Row[]): readonly (readonly Row[])[] {
+  const importance = (incident: Row): number => Object.keys(SHAPES).indexOf(shapeName(incident));
+  const markSeconds = MARK_WIDTH * lengthOf(period);
+  const markRows: { incidents: Row[]; times: number[] }[] = [];
+  for (const incident of incidents.toSorted((a, b) => importance(b) - importance(a))) {
+    const times = incidentTimes(incident);
+    const isNear = (other: number): boolean => times.some((at) => Math.abs(at - other) < markSeconds);
+    const row = markRows.find((each, index) => index === MAX_ROWS - 1 || !each.times.some(isNear));
+    row?.incidents.push(incident);
+    row?.times.push(...times);
+    if (row === undefined) markRows.push({ incidents: [incident], times: [...times] });
+  }
+  return markRows.map((row) => row.incidents);
 }
 
 /**
  * Draws a mark at each known time. A dotted line stands for a problem that lasted, or for the runs of a failing task between
  * its first and last, whose times aren't known.
  */
-function drawMarks(period: Period, incident: Row): Child {
+function drawMarks(period: Period, incident: Row, y: number): Child {
   const knownTimes = incidentTimes(incident);
   const [first, last] = [Math.min(...knownTimes), time(incident, 'until') ?? Math.max(...knownTimes)];
   const [x1, x2] = [first, last].map((at) => axisPosition(period, at));
   const mark = (at: number): Element =>
     h(
       'svg',
-      { x: axisPosition(period, at), y: '50%', 'data-opens': incidentElementId(incident) },
+      { x: axisPosition(period, at), y, 'data-opens': text(incident, 'anchor') },
       h('title', `${shortTime(at)}: ${titleOf(incident)}`),
       drawShape(incident),
     );
   // The column `times` says how often the incident occurred.
   const needsDottedLine = (number(incident, 'times') ?? 1) > knownTimes.length || (knownTimes.length === 1 && last > first);
   return [
-    needsDottedLine && h('line', { class: `duration ${colourClass(incident)}`, x1, x2, y1: 21, y2: 21 }),
+    needsDottedLine && h('line', { class: `duration ${colourClass(incident)}`, x1, x2, y1: y + 7, y2: y + 7 }),
     knownTimes.map(mark),
   ];
 }

@@ -47,7 +47,11 @@ test.each([
   ["a guest's page", drawnAt('guest/100', { Incidents: WEEK })],
   ['the card', cardOf(WEEK)],
 ])('%s marks each time that an incident came, and names the cause of a reboot', (_, drawn) => {
-  expect(marksIn(drawn)).toEqual(['incident-2 10%', 'incident-2 50%', 'incident-1 20%']);
+  expect(marksIn(drawn)).toEqual([
+    'Node-pve1-went-down-after-disk-errors-2026-11-22T00-00Z 20%',
+    'backup-failed 10%',
+    'backup-failed 50%',
+  ]);
   expect(visible(drawn, 'b').map(toText)).toContain(crash.title);
 });
 
@@ -105,7 +109,9 @@ test.each([
 
 test('incidents are listed newest first, and a long list keeps them all', () => {
   const ids = Array.from({ length: 40 }, (_, index) => index + 1);
-  const incidents = columns(...ids.map((id) => ({ ...failure, id, occurrences: [`2026-11-25T00:${id + 10}:00Z`] })));
+  const incidents = columns(
+    ...ids.map((id) => ({ ...failure, title: `incident ${id}`, occurrences: [`2026-11-25T00:${id + 10}:00Z`] })),
+  );
   const listed = toHtml(pageOf({ ...WEEK, incidents })).match(/(?<= id="incident-)\d+/g);
   expect(listed?.map(Number)).toEqual(ids.toReversed());
 });
@@ -155,4 +161,15 @@ test.each<[string, HarnessOptions, number]>([
 test("the other nodes that saw an incident don't read as a part of its title", () => {
   const incidents = columns({ ...crash, title: 'Node pve1 was fenced', nodes: ['pve1', 'pve2'] });
   expect(visible(pageOf({ ...WEEK, incidents }), 'small').map(toText)).toContain('also seen on pve2');
+});
+
+test('an incident keeps its anchor when its id and its beginning move, and a newer namesake gets another', () => {
+  const anchorsOf = (...incidents) =>
+    visible(pageOf({ ...WEEK, events: {}, incidents: columns(...incidents) }), 'details').map(
+      ({ attributes }) => attributes['id'],
+    );
+  const [anchor] = anchorsOf({ ...failure, time: day(21) });
+  const namesake = { ...failure, id: 1, time: day(27), occurrences: [day(27)] };
+  const [newer, older] = anchorsOf(namesake, { ...failure, id: 7, time: day(22), occurrences: [day(22), day(26)] });
+  expect([older, newer === anchor]).toEqual([anchor, false]);
 });

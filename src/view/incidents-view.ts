@@ -20,15 +20,7 @@ import { foldedUnder, footnote, listWithFold, muted } from './elements.ts';
 import { latelyPart } from './events.ts';
 import { count, shortTime } from './format.ts';
 import { drawHeader } from './header.ts';
-import {
-  incidentElementId,
-  incidentLanes,
-  incidentMark,
-  incidentNodes,
-  incidentTimes,
-  isReboot,
-  titleOf,
-} from './incident-lanes.ts';
+import { incidentLanes, incidentMark, incidentNodes, incidentsOf, incidentTimes, isReboot, titleOf } from './incident-lanes.ts';
 import { localSentence } from './local-time.ts';
 import {
   drawNotes,
@@ -139,7 +131,7 @@ function summaryOf(answer: Answer): string {
 /** Draws the lanes, and lists the reboots, the other incidents and the events that belong to none. */
 function drawTimeline(context: ViewContext, answer: Answer, maxUnfolded: number, frame: Frame): Child {
   const eventsByIncident = groupBy(rows(answer, 'events'), (event) => number(event, 'incident'));
-  const incidents = rows(answer, 'incidents').toSorted((a, b) => lastTime(b) - lastTime(a));
+  const incidents = incidentsOf(answer).toSorted((a, b) => lastTime(b) - lastTime(a));
   const list = (group: readonly Row[]): Child =>
     group.map((incident) => incidentRow(context, incident, eventsByIncident.get(number(incident, 'id')) ?? []));
   const reboots = incidents.filter(isReboot);
@@ -174,7 +166,7 @@ function incidentRow(context: ViewContext, incident: Row, events: readonly Row[]
   const nodeLinks = node === undefined ? [] : [[route('metrics', 'node', node, 'week'), `Metrics of ${node}`] as const];
   return h(
     isReboot(incident) ? 'details.incident.reboot' : 'details.incident',
-    { id: incidentElementId(incident) },
+    { id: text(incident, 'anchor') },
     h(
       'summary',
       incidentMark(incident),

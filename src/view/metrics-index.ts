@@ -7,7 +7,7 @@ import { footnote, muted } from './elements.ts';
 import { count } from './format.ts';
 import { guestFiguresQuestion } from './guests-view.ts';
 import { drawHeader, withoutHealthAnswer } from './header.ts';
-import { drawMetrics, metricsQuestions } from './metrics-view.ts';
+import { drawMetrics, type MetricsSubject, metricsQuestions } from './metrics-view.ts';
 import { link, part, partOrPlaceholder, placeholderTitle, route, type ViewContext } from './parts.ts';
 import { HEALTH_QUESTIONS } from './problems.ts';
 import { storagePart } from './storage-part.ts';
@@ -17,14 +17,15 @@ const MAX_GUESTS = 300;
 
 /** @param replies those to `CAPACITY_QUESTIONS`, which say whether there is only one node to ask about */
 export function metricsIndexQuestions(replies: Replies): Readonly<Record<string, Question>> {
-  const name = findOnlyNode(replies);
-  const chartQuestions = name === undefined ? {} : metricsQuestions({ kind: 'node', name, frame: 'day', node: undefined });
+  const subject = findOnlyNode(replies);
+  const chartQuestions = subject === undefined ? {} : metricsQuestions(subject);
   return { ...chartQuestions, ...CAPACITY_QUESTIONS, Guests: guestFiguresQuestion(), ...HEALTH_QUESTIONS };
 }
 
-function findOnlyNode(replies: Replies): string | undefined {
+function findOnlyNode(replies: Replies): MetricsSubject | undefined {
   const [node, ...others] = rows(answerOf(replies['Capacity']), 'nodes');
-  return node === undefined || others.length > 0 ? undefined : text(node, 'node');
+  if (node === undefined || others.length > 0) return undefined;
+  return { kind: 'node', name: text(node, 'node') ?? '', frame: 'day', node: undefined };
 }
 
 /** Lists the storages and guests, each with a link to its metrics, after the nodes or the only node's charts. */
@@ -33,7 +34,8 @@ export function drawMetricsIndex(context: ViewContext, replies: Replies): readon
   const storages = storagePart(context, replies, alarms);
   const guests = h('div.wide', guestChoice(context, replies['Guests']));
   const shownReplies = withoutHealthAnswer(replies);
-  if ('Metrics' in replies) return [...drawMetrics(context, shownReplies), h('div.wide', storages), guests];
+  if ('Metrics' in replies)
+    return [...drawMetrics(context, shownReplies, findOnlyNode(replies)), h('div.wide', storages), guests];
   const capacity = replies['Capacity'];
   const title = capacity === undefined ? placeholderTitle(capacity, 'the nodes') : 'Metrics for which node, storage or guest?';
   return [drawHeader(context, shownReplies, title), h('div.columns', nodesPart(context, capacity, alarms), storages), guests];

@@ -1,7 +1,8 @@
 /** The charts of a node, guest or storage, from the answer of get_metrics. */
 
 import { formatBytes, formatDuration, formatPercent, formatRate } from '../answer/units.ts';
-import type { Period } from '../util/time/period.ts';
+import { MINUTE } from '../util/time/durations.ts';
+import { lengthOf, type Period, periodOf } from '../util/time/period.ts';
 import {
   type Answer,
   answerOf,
@@ -19,11 +20,13 @@ import { chooseScale, lineChart, type Sample, withChartFrame } from './chart.ts'
 import { muted, mutedLine } from './elements.ts';
 import { observationList } from './events.ts';
 import { drawHeader } from './header.ts';
+import { parseTimeFrame } from './incidents-view.ts';
 import { timeText } from './local-time.ts';
 import {
   filterLabels,
   frameLinks,
   link,
+  links,
   loadingBar,
   placeholderPart,
   placeholderTitle,
@@ -106,38 +109,64 @@ function seriesOf(answer: Answer | undefined): readonly Series[] {
   );
 }
 
-export function drawMetrics(context: ViewContext, replies: Replies): readonly Element[] {
+/** @param asked what the route names. A card has no route, and takes that from its answer. */
+export function drawMetrics(context: ViewContext, replies: Replies, asked?: MetricsSubject): readonly Element[] {
   const reply = replies['Metrics'];
   const answer = answerOf(reply);
-  if (answer === undefined)
-    return [drawHeader(context, replies, placeholderTitle(reply, 'the metrics')), placeholderPart(context, 'Metrics', reply)];
-  const subject = record(answer['subject']);
-  const [kind, id, node] = [text(subject, 'kind'), text(subject, 'id'), text(subject, 'node')];
-  const args = record(answer['asked']);
+  const subject = record(answer?.['subject']);
+  const [kind, id, node] = [
+    text(subject, 'kind') ?? asked?.kind,
+    text(subject, 'id') ?? asked?.name,
+    text(subject, 'node') ?? asked?.node,
+  ];
+  const args = record(answer?.['asked']);
   const isCustomPeriod = args['since'] !== undefined || args['until'] !== undefined;
-  const frame = isCustomPeriod ? undefined : (text(args, 'timeframe') ?? 'day');
-  const points = rows(answer, 'points');
-  const period = periodOf(points);
-  const secondsPerPoint = (period.to - period.from) / Math.max(1, points.length - 1);
-  const periodName = frame === undefined ? 'this period' : `the last ${frame}`;
-  const title = titleOf(text(subject, 'name') ?? id ?? '', periodName, seriesOf(answer));
+  const frame = isCustomPeriod ? undefined : (text(args, 'timeframe') ?? asked?.frame ?? 'day');
   const label = kind === 'guest' ? link(context, route('guest', id), `‹ guest ${id}`) : `${kind} ${id}`;
   const scope = [filterLabels({ series: args['series'] }), label, `${node === undefined ? '' : ` on ${node}`} · `];
+  const routeOf = (each: string): string => route('metrics', kind, id, each, node);
+  const choices = [
+    frameLinks(context, FRAMES, frame, routeOf),
+    kind === 'node' && links(context, [route('incidents', parseTimeFrame(frame), id), `What happened on ${id}`]),
+  ];
+  if (answer === undefined)
+    return [
+      drawHeader(context, replies, placeholderTitle(reply, 'the metrics'), scope, choices),
+      placeholderPart(context, 'Metrics', reply),
+    ];
+  const name = text(subject, 'name') ?? id ?? '';
+  if (record(answer['span'])['may_be_too_new'] === true) {
+    const title = `${name} may be too new for the history of the last ${frame}.`;
+    return [drawHeader(context, replies, title, scope, [choices, links(context, [routeOf('hour'), 'See the last hour'])])];
+  }
+  const intervals = intervalsOf(answer);
+  const period = periodOf(intervals);
+  const hasPoints = seriesOf(answer).length > 0;
+  const title = titleOf(name, frame === undefined ? 'this period' : `the last ${frame}`, seriesOf(answer));
   const legend =
-    secondsPerPoint > 0 &&
+    hasPoints &&
     mutedLine(
-      `Since ${timeText(period.from, true)}. Line: average over ${formatDuration(secondsPerPoint)}. Band: lowest and highest value.`,
+      `Since ${timeText(period.from, true)}. Line: average over ${formatDuration(lengthOf(period) / intervals.length)}. Band: lowest and highest value.`,
     );
-  const periodLinks = frameLinks(context, FRAMES, frame, (each) => route('metrics', kind, id, each, node));
   return [
-    drawHeader(context, replies, title, scope, [legend, periodLinks]),
+    drawHeader(context, replies, title, scope, [legend, choices]),
     h('div', observationList(answer)),
-    h('div', seriesPanels(answer), secondsPerPoint > 0 && 'Tasks' in replies && tasksPanel(replies['Tasks'], period)),
+    h('div', seriesPanels(answer), hasPoints && 'Tasks' in replies && tasksPanel(replies['Tasks'], period)),
   ];
 }
 
-export function periodOf(points: readonly Row[]): Period {
-  return { from: time(points[0] ?? {}, 'time') ?? 0, to: time(points.at(-1) ?? {}, 'time') ?? 0 };
+/** A row of the table `points`, with the period that its values stand for. */
+export interface Interval extends Period {
+  readonly point: Row;
+}
+
+/** A point's `time` is where it begins. It ends where the next begins, or with the history. */
+export function intervalsOf(answer: Answer): readonly Interval[] {
+  const points = rows(answer, 'points');
+  return points.map((point, index) => {
+    const from = time(point, 'time') ?? 0;
+    return { point, from, to: time(points[index + 1] ?? {}, 'time') ?? time(record(answer['span']), 'to') ?? from };
+  });
 }
 
 /** Builds the view's title, which includes memory or space usage if the limit is known. */
@@ -160,14 +189,10 @@ function percentRange(min: number, max: number): string {
 }
 
 /** Draws a chart for each series, or only for those in `names`. */
-export function seriesPanels(
-  answer: Answer | undefined,
-  names?: readonly string[],
-  points = rows(answer, 'points'),
-): readonly Element[] {
+export function seriesPanels(answer: Answer, names?: readonly string[], intervals = intervalsOf(answer)): readonly Element[] {
   return seriesOf(answer)
     .filter(({ name }) => names === undefined || names.includes(name))
-    .map((series) => seriesPanel(series, points, answer ?? {}));
+    .map((series) => seriesPanel(series, intervals, answer));
 }
 
 /** The axis for IO delay or pressure reaches at least this far. If it always reached 100%, a serious delay would look flat. */
@@ -177,25 +202,30 @@ function isWaiting(series: string): boolean {
   return series === 'iowait' || series.startsWith('pressure');
 }
 
-/** Dates a series' last value, unless it is current: `2.1 d ago` for a node that has been offline since then. */
+/** Proxmox VE closes the finest interval every minute, so a value of this age is as new as one can be. */
+const MAX_CURRENT_AGE = 3 * MINUTE;
+
+/**
+ * Dates a series' last value, unless it is current: `2.1 d ago` for a node that has been offline since then, or `11 h ago` if a
+ * coarse history's last interval ended then.
+ */
 function ageOfLastValue(samples: readonly Sample[], answer: Answer): string | undefined {
   const last = samples.findLast(({ average }) => average !== undefined);
   const end = rows(answer, 'observations').find(({ kind }) => kind === 'end');
-  const isCurrent = end === undefined && last === samples.at(-1) && record(answer['asked'])['until'] === undefined;
-  if (last === undefined || isCurrent) return undefined;
-  const at = time(end ?? {}, 'time') ?? last.at;
-  return `${formatDuration((time(answer, 'as_of') ?? at) - at)} ago`;
+  const at = time(end ?? {}, 'time') ?? last?.to;
+  const age = at === undefined ? 0 : (time(answer, 'as_of') ?? at) - at;
+  return age > MAX_CURRENT_AGE ? `${formatDuration(age)} ago` : undefined;
 }
 
-function seriesPanel({ name, format, row, unit }: Series, points: readonly Row[], answer: Answer): Element {
+function seriesPanel({ name, format, row, unit }: Series, intervals: readonly Interval[], answer: Answer): Element {
   const [last, min = 0, max = 0] = ['last', 'min', 'max'].map((stat) => number(row, stat + unit));
   const capacityBytes = number(row, 'limit_bytes');
   // The value that counts as full: 100 for a percentage, the capacity for a size, and the number of CPUs for the load.
   const fullValue = unit === '_pct' ? 100 : (capacityBytes ?? number(row, 'cpus'));
   const warnPercent = number(row, 'warn_pct');
-  const samples = points.map((point): Sample => {
+  const samples = intervals.map(({ point, from, to }): Sample => {
     const [average, low, high] = ['', '_low', '_high'].map((suffix) => number(point, name + suffix + unit));
-    return { at: time(point, 'time') ?? 0, average, low, high };
+    return { from, to, average, low, high };
   });
   const title = SERIES_TITLES[name] ?? name;
   const absoluteRange = `${format(min)} to ${format(max)}`;
@@ -222,8 +252,8 @@ function seriesPanel({ name, format, row, unit }: Series, points: readonly Row[]
     lineChart({
       label: `${title}: ${age ?? 'now'} ${latest}, ${rangeText}${gapNote}`,
       height: ['cpu', 'mem', 'memused', 'used'].includes(name) ? 120 : 72,
-      period: periodOf(points),
-      readouts: samples.map((sample) => ({ at: sample.at, words: sampleWords(sample, format) })),
+      period: periodOf(intervals),
+      readouts: samples.map((sample) => ({ ...sample, words: sampleWords(sample, format) })),
       samples,
       scale: isWaiting(name)
         ? chooseScale(Math.max(max, MIN_WAITING_AXIS_PCT), undefined, false)
@@ -256,7 +286,8 @@ function tasksPanel(reply: Replies[string], period: Period): Child {
   const summary = `${failed.length} of ${tasks.length}${answer['coverage'] === 'complete' ? '' : ' visible'} failed${withoutResult === 0 ? '' : `, and ${withoutResult} ended without a result`}`;
   const words = tasks.length === 0 ? emptyMessage(answer, 'none ran') : summary;
   const readouts = [...failed, ...others].map((row) => ({
-    at: startOf(row),
+    from: startOf(row),
+    to: startOf(row),
     words: `${taskName(row)} ${text(row, 'id') ?? ''} (${text(row, 'state')})`,
   }));
   const marks = [

@@ -7,8 +7,8 @@ import {
   type Answer,
   answerOf,
   answersIn,
+  failureText,
   isFailed,
-  notFoundSentence,
   number,
   type Question,
   type Replies,
@@ -70,7 +70,7 @@ export function partOrPlaceholder(context: ViewContext, name: string, reply: Rep
 
 /** Draws a placeholder for a section without data: a hatched bar while loading, otherwise the error. */
 export function placeholderPart(context: ViewContext, name: string, reply: Reply): Element {
-  if (isFailed(reply)) return part(context, name, "can't be read", h('p.muted.error', notFoundSentence(reply) ?? reply.error));
+  if (isFailed(reply)) return part(context, name, "can't be read", h('p.muted.error', failureText(reply)));
   return part(context, name, '…', loadingBar(name));
 }
 

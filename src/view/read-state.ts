@@ -2,7 +2,7 @@
 
 import { formatDuration } from '../answer/units.ts';
 import { MINUTE } from '../util/time/durations.ts';
-import { type Failure, NOT_DELIVERED } from './answers.ts';
+import { type Failure, failureText, NOT_DELIVERED } from './answers.ts';
 import { foldedUnder } from './elements.ts';
 import { type Element, h } from './tree.ts';
 
@@ -21,7 +21,7 @@ export function isOutdated({ age = 0, failure }: ReadState): boolean {
   return age >= OUTDATED_AFTER || failure !== undefined;
 }
 
-/** A tool's own error is left out, because it is long, and its advice is for a model. */
+/** A tool's own error is left out, because it is long. */
 export function describeRefresh({ isRefreshing, failure }: ReadState): string {
   if (isRefreshing) return 'Refreshing …';
   if (failure === undefined) return '';
@@ -46,6 +46,6 @@ export function drawReadState(state: ReadState): Element {
     h('p.age', isOutdated(state) && h('b', 'Out of date. '), age !== undefined && describeAge(age)),
     h('button', { type: 'button', 'data-again': true }, 'Refresh'),
     h('p', { role: 'status' }, describeRefresh(state)),
-    hasToolError && foldedUnder('Why', h('p.error', failure.error)),
+    hasToolError && foldedUnder('Why', h('p.error', failureText(failure))),
   );
 }

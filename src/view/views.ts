@@ -73,7 +73,8 @@ function findView(address: string, about: About, repliesTo: RepliesTo): View {
       if (kind === undefined || id === undefined)
         return { questions: metricsIndexQuestions(repliesTo(CAPACITY_QUESTIONS)), draw: drawMetricsIndex };
       if (kind === 'guest' && !VMID.test(id)) return noSuchGuest(id);
-      return { questions: metricsQuestions({ kind, name: id, frame, node }), draw: drawMetrics };
+      const subject = { kind, name: id, frame, node };
+      return { questions: metricsQuestions(subject), draw: (context, replies) => drawMetrics(context, replies, subject) };
     }
     case 'find': {
       const [words, depth] = segments;

@@ -1,5 +1,5 @@
 /** Looks at what a view draws, without a browser. */
-import type { Answer, Row } from '../../src/view/answers.ts';
+import type { Answer, Question, Reply, Row } from '../../src/view/answers.ts';
 import { type Child, type Element, h, toText } from '../../src/view/tree.ts';
 import { viewAt } from '../../src/view/views.ts';
 
@@ -32,4 +32,28 @@ export function drawnAt(route: string, answers: Readonly<Record<string, Answer>>
   const { questions, draw } = viewAt(route);
   const given: Readonly<Record<string, Answer | undefined>> = { Matches: answers['Guests'], ...answers };
   return draw(LIVE_PAGE, Object.fromEntries(Object.keys(questions).map((name) => [name, { answer: given[name] ?? {} }])));
+}
+
+/** Asks a view's questions, and draws it with the replies. */
+export async function askAndDraw(route: string, ask: (question: Question) => Promise<Reply>): Promise<Child> {
+  const { questions, draw } = viewAt(route);
+  const replies: Record<string, Reply> = {};
+  for (const [name, question] of Object.entries(questions)) replies[name] = await ask(question);
+  return draw(LIVE_PAGE, replies);
+}
+
+/** The row of a table that begins with this guest. */
+export function lineOf(drawn: Child, vmid: number): Child {
+  return visible(drawn, 'tr').find((row) => toText(row).startsWith(`${vmid} `));
+}
+
+/** The classes and the words of each day in a calendar, oldest first. */
+export function daysIn(drawn: Child): readonly { readonly classes: readonly string[]; readonly words: string }[] {
+  return visible(drawn, 'i')
+    .filter(({ attributes }) => attributes['tabindex'] !== undefined)
+    .map(({ attributes }) => ({ classes: String(attributes['class']).split(' '), words: String(attributes['aria-label']) }));
+}
+
+export function linksIn(drawn: Child): readonly unknown[] {
+  return visible(drawn, 'a').map(({ attributes }) => attributes['href']);
 }

@@ -1,6 +1,7 @@
 /** The sections of get_metrics' answer, and their rows. */
 
 import {
+  bool,
   bytes,
   type Column,
   detail,
@@ -86,6 +87,7 @@ export const OUTPUT = {
     to: time(),
     resolution: text(),
     gaps: text('times without measurements'),
+    may_be_too_new: extra(bool('true if nothing was recorded although it is running')),
   }),
   percentages: table(
     { series: text(), ...statColumns(percent), ...COMMON_COLUMNS, ...WARN_COLUMN },

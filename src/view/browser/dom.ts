@@ -37,10 +37,7 @@ function updateNode(existing: ChildNode, node: Drawn | string, namespace: string
     if (!(existing instanceof Text)) existing.replaceWith(node);
     else if (existing.data !== node) existing.data = node;
   } else if (existing instanceof Element && existing.localName === node.tag) {
-    // A `<details>` element stays open or closed, as the user left it.
-    const wasOpen = existing instanceof HTMLDetailsElement && existing.open;
     updateAttributes(existing, node);
-    if (existing instanceof HTMLDetailsElement) existing.open = wasOpen;
     // Once the user has chosen, the attribute alone no longer selects an option.
     if (existing instanceof HTMLOptionElement) existing.selected = existing.defaultSelected;
     show(existing, node.children);

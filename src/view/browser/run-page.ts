@@ -6,12 +6,19 @@ import { h } from '../tree.ts';
 import { viewAt } from '../views.ts';
 import { show } from './dom.ts';
 import { currentEntry, leaveView, returnToPlace } from './place.ts';
-import { main, onChoice, onClick, paint, routeOf } from './screen.ts';
+import { main, onChoice, onClick, paint, reveal, routeOf } from './screen.ts';
+import { chooseSections, lastOpenedSection, sectionsQuery } from './sections.ts';
 import { askServer } from './source.ts';
 import { createStore } from './store.ts';
 
 /** How often the age is redrawn. That is often, so that it is right as soon as a laptop wakes. */
 const TICK_MS = 1_000;
+
+/** Splits the URL's fragment, such as `#incidents/day;open=Reboots`. A route has no `;` of its own, because its parts are encoded. */
+function readAddress(): { readonly route: string; readonly sections: string } {
+  const [route = '', sections = ''] = location.hash.slice(1).split(';');
+  return { route, sections };
+}
 
 /**
  * Shows the view that the URL's fragment names, and redraws it as each answer arrives.
@@ -22,8 +29,10 @@ export function runPage(clock: Clock, configured: string): void {
   let cluster = configured;
   // The questions of the view that is on the screen.
   let questions: View['questions'] = {};
-  let route = location.hash.slice(1);
-  let entry = currentEntry();
+  let route = '';
+  let entry = '';
+  // True until the section that a link or a reload names has been brought into sight.
+  let isArriving = true;
   const about = main.dataset['about'] === 'server' ? 'server' : 'cluster';
   const store = createStore(clock, askServer, draw);
 
@@ -38,12 +47,32 @@ export function runPage(clock: Clock, configured: string): void {
     for (const link of document.querySelectorAll('nav a'))
       link.ariaCurrent = routeOf(link) === route.split(/[/?]/)[0] ? 'page' : null;
     returnToPlace();
+    revealLinkedSection();
+    writeAddress();
+  }
+
+  function revealLinkedSection(): void {
+    if (!isArriving) return;
+    const section = lastOpenedSection();
+    if (section !== undefined) reveal(section);
+    isArriving = section === undefined && main.querySelector('.loading') !== null;
+  }
+
+  /** Puts the route and the open sections into the address, so that they survive a reload and a copied link. */
+  function writeAddress(): void {
+    // The user has moved in the history, and `hashchange` is yet to come.
+    if (history.state !== entry) return;
+    const sections = sectionsQuery();
+    const fragment = sections === '' ? route : `${route};${sections}`;
+    if (fragment !== location.hash.slice(1)) history.replaceState(entry, '', `#${fragment}`);
   }
 
   /** Updates only the first line and the tab's title. It asks nothing. */
   function showReadState(): void {
     const state = store.stateOf(questions);
+    const openFold = main.querySelector('.read-state [open]');
     if (main.firstElementChild !== null) show(main.firstElementChild, [drawReadState(state)]);
+    openFold?.setAttribute('open', '');
     const title = `${isOutdated(state) ? 'Out of date: ' : ''}${main.querySelector('h1')?.textContent ?? ''} ${cluster}`.trim();
     if (document.title !== title) document.title = title;
   }
@@ -59,8 +88,10 @@ export function runPage(clock: Clock, configured: string): void {
   }
 
   function openView(): void {
-    route = location.hash.slice(1);
+    const address = readAddress();
+    route = address.route;
     entry = currentEntry();
+    if (address.sections !== '') chooseSections(address.sections);
     store.beginVisit();
     draw();
   }
@@ -92,19 +123,20 @@ export function runPage(clock: Clock, configured: string): void {
   // A new filter is no new visit, so it doesn't repeat the health check, and Back skips it.
   onChoice(clock, (chosen) => {
     route = chosen;
-    history.replaceState(entry, '', `#${route}`);
     draw();
   });
   document.querySelector('nav form')?.addEventListener('submit', () => {
     const query = document.querySelector('input')?.value.trim() ?? '';
     if (query !== '') goTo(`find/${encodeURIComponent(query)}`);
   });
+  // This event doesn't bubble, so it is caught on its way down.
+  document.addEventListener('toggle', writeAddress, true);
   history.scrollRestoration = 'manual';
   addEventListener('hashchange', goBackOrForward);
   // Coming back from another site, the browser can restore the page as it was left.
   addEventListener('pageshow', ({ persisted }) => {
     if (persisted) goBackOrForward();
   });
-  draw();
+  openView();
   tick();
 }

@@ -5,12 +5,13 @@ import { inLocalTime } from '../local-time.ts';
 import { type Child, h } from '../tree.ts';
 import { show } from './dom.ts';
 import { moveInMap, setTabStops } from './map-keys.ts';
-import { followPointer } from './pointer.ts';
+import { enterChart, followPointer, hideMarker, moveInChart } from './pointer.ts';
+import { keepSections } from './sections.ts';
 
 export const main = document.querySelector('main') ?? document.body;
 
 export function paint(...content: readonly Child[]): void {
-  show(main, inLocalTime(h('main', content)).children);
+  keepSections(() => show(main, inLocalTime(h('main', content)).children));
   // Copy buttons are drawn hidden, because they don't work in a saved report.
   for (const button of main.querySelectorAll<HTMLButtonElement>('[data-copy]')) button.hidden = false;
   setTabStops();
@@ -61,9 +62,8 @@ async function copy(button: Element): Promise<void> {
   }
 }
 
-/** Opens the `details` with that id, and any that it is folded into. */
-function reveal(id: string): void {
-  const details = document.getElementById(id);
+/** Opens a section and any that it is folded into, and brings it into sight. */
+export function reveal(details: HTMLElement | null): void {
   for (let ancestor = details; ancestor !== null; ancestor = ancestor.parentElement)
     if (ancestor instanceof HTMLDetailsElement) ancestor.open = true;
   details?.querySelector('summary')?.focus({ preventScroll: true });
@@ -71,9 +71,12 @@ function reveal(id: string): void {
 }
 
 export function listen(): void {
-  onClick('[data-opens]', (mark) => reveal(mark.getAttribute('data-opens') ?? ''));
+  onClick('[data-opens]', (mark) => reveal(document.getElementById(mark.getAttribute('data-opens') ?? '')));
   onClick('[data-copy]', (button) => void copy(button));
   document.addEventListener('keydown', moveInMap);
+  document.addEventListener('keydown', moveInChart);
+  document.addEventListener('focusin', enterChart);
+  document.addEventListener('focusout', hideMarker);
   document.addEventListener('pointermove', followPointer);
   document.addEventListener('pointerdown', followPointer);
 }

@@ -3,7 +3,10 @@ import { NOT_DELIVERED, type Question, type Reply, record } from '../answers.ts'
 /** Makes a tool call on behalf of a view. */
 export type Ask = (question: Question) => Promise<Reply>;
 
-const SERVER_STOPPED: Reply = { error: 'The server for this page has stopped: run the view command again.', kind: NOT_DELIVERED };
+const SERVER_STOPPED: Reply = {
+  error: 'The server for this page has stopped. Run the view command again, and use the address that it prints.',
+  kind: NOT_DELIVERED,
+};
 
 /** Sends the tool call to the server that served the page. */
 export const askServer: Ask = async ({ tool, args }) => {

@@ -114,7 +114,7 @@ test("a page doesn't show a timeout's advice for a model, but says if its own se
   fetching.mockResolvedValueOnce(Response.json({ error: 'Next: Use check_health', kind: 'timeout' }));
   expect(await askServer(GUESTS.Guests)).toEqual({ error: expect.not.stringContaining('check_health') });
   expect(await askServer(GUESTS.Guests)).toEqual({
-    error: expect.stringContaining('run the view command again'),
+    error: expect.stringContaining('Run the view command again'),
     kind: NOT_DELIVERED,
   });
 });

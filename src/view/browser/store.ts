@@ -93,7 +93,7 @@ export function createStore(clock: Clock, ask: Ask, changed: (reply: Reply) => v
     return {
       age: isEmpty ? undefined : Math.max(...ages),
       isRefreshing: shown.some(({ pending }) => pending !== undefined),
-      failure: shown.map(({ failure }) => failure).find(Boolean),
+      failure: isEmpty ? undefined : shown.map(({ failure }) => failure).find(Boolean),
     };
   }
 

@@ -6,7 +6,7 @@ import { answerOf, type Question, type RepliesTo, type Reply, rows, texts } from
 import { drawCard } from '../../../src/view/card.ts';
 import { type Child, toHtml, toText } from '../../../src/view/tree.ts';
 import { viewAt } from '../../../src/view/views.ts';
-import { LIVE_PAGE, partNamed, visible } from '../../support/drawn.ts';
+import { daysIn, LIVE_PAGE, lineOf, partNamed, visible } from '../../support/drawn.ts';
 import { type Harness, openHarness } from '../../support/harness.ts';
 import { dataOf } from '../../support/reports.ts';
 
@@ -33,9 +33,6 @@ async function drawn(route: string, only?: readonly string[]): Promise<Child> {
   return draw(LIVE_PAGE, repliesTo(questions));
 }
 
-const lineOf = (view: Child, vmid: number): Child => visible(view, 'tr').find((row) => toText(row).startsWith(`${vmid} `));
-const dayLabels = (view: Child) =>
-  visible(view, 'i').flatMap(({ attributes }) => (attributes['tabindex'] ? String(attributes['aria-label']) : []));
 const findingsOf = (vmid: number) => drawn(`guest/${vmid}`, ['Guest', 'Health']);
 
 test("a node's chart counts every run of a task, and gives each a tick", async () => {
@@ -136,11 +133,11 @@ test('a guest has the same best copy on every page, and in the card', async () =
 });
 
 test('a guest for which no backup was found has that verdict on each day, with the doubt', async () => {
-  const days = dayLabels(lineOf(await drawn('backups'), 202));
-  expect([days.length, days.filter((day) => !day.includes('none found, but not all backups can be seen'))]).toEqual([14, []]);
+  const days = daysIn(lineOf(await drawn('backups'), 202)).map(({ words }) => words);
+  expect([days.length, days.filter((day) => !/: none found.*; not all backups can be seen/.test(day))]).toEqual([14, []]);
 });
 
-test("the last value of a node that is offline has its age, in the card too, and a running node's has none", async () => {
+test("the last value of a node that is offline has its age, in the card too, and a running node's only in a coarse history", async () => {
   const cpuLine = (view: Child) =>
     visible(view, 'p')
       .map(toText)
@@ -148,8 +145,8 @@ test("the last value of a node that is offline has its age, in the card too, and
   const answer = await ask({ tool: 'get_metrics', args: { node: 'pve3', timeframe: 'week' } });
   expect(cpuLine(await drawn('metrics/node/pve3/week'))).toMatch(/% \(2(\.\d)? d ago\)/);
   expect(cpuLine(drawCard(LIVE_PAGE, { card: 'metrics', answer }, false))).toMatch(/% \(2(\.\d)? d ago\)/);
-  for (const frame of ['hour', 'day', 'week', 'year'])
-    expect(cpuLine(await drawn(`metrics/node/pve1/${frame}`))).not.toContain('ago');
+  for (const frame of ['hour', 'day']) expect(cpuLine(await drawn(`metrics/node/pve1/${frame}`))).not.toContain('ago');
+  expect(cpuLine(await drawn('metrics/node/pve1/year'))).toMatch(/% \(\d+ h ago\)/);
 });
 
 test('Metrics and its own page lead to the charts of a guest that is off', async () => {

@@ -43,6 +43,9 @@ test('every column and section that the views read exists in an answer', () => {
     ...SAVED,
     // The page's own server adds this.
     'deep_command',
+    // The views add these to rows.
+    'anchor',
+    'others',
     ...catalog.flatMap(({ output }) => Object.keys(output)),
     ...[...catalog, checkServers].flatMap(columnsOf).flatMap((column) => column.split(/[ .]/)),
   ]);

@@ -94,6 +94,8 @@ describe('a page that is left open', { timeout: PATIENCE_MS }, () => {
     ]);
     expect(await isOutdated(page)).toBe(true);
     await page.click('.read-state summary');
+    await page.clock.runFor(2_000);
+    expect(await page.isVisible('.read-state .error')).toBe(true);
     await page.setViewportSize({ width: 360, height: 900 });
     expect(await overflows(page)).toBe(false);
     for (const colorScheme of ['light', 'dark'] as const) {
@@ -119,13 +121,15 @@ describe('a page that is left open', { timeout: PATIENCE_MS }, () => {
   });
 
   test("a view that couldn't be loaded has no age", async () => {
-    const { page, view, go } = await openOverview();
+    const { page, view, pass, go } = await openOverview();
     await view.close();
+    // The health check, which Backups shares with the Overview, is then due for a refresh.
+    await pass(2);
     for (const tab of ['What happened', 'Backups']) {
       await go(tab);
-      expect([await page.textContent('h1'), await page.textContent('.age')]).toEqual([
+      expect([await page.textContent('h1'), await page.textContent('.read-state')]).toEqual([
         expect.stringContaining("Couldn't load"),
-        '',
+        'Refresh',
       ]);
     }
   });
@@ -136,7 +140,7 @@ describe('a page that is left open', { timeout: PATIENCE_MS }, () => {
     await view.close();
     await pass(2);
     await go('Overview');
-    expect(await page.textContent('[role=status]')).toContain('run the view command again');
+    expect(await page.textContent('[role=status]')).toContain('Run the view command again');
     expect(await isOutdated(page)).toBe(true);
   });
 });

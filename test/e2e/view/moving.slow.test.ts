@@ -144,12 +144,12 @@ describe('finding the way to one guest', { timeout: PATIENCE_MS }, () => {
     for (const page of [await visit('backups'), report]) {
       const daysOf = (line: number) => page.locator('.by-guest tr:has(th)').nth(line).locator('[role=img]');
       await daysOf(0).first().hover();
-      expect(await wordsAt(page, ':hover')).toMatch(/^"17 Nov: \w/);
+      expect(await wordsAt(page, ':hover')).toMatch(/^"202 legacy, 17 Nov: \w/);
       await page.focus('.by-guest [tabindex="0"]');
-      expect(await wordsAt(page, ':focus')).toMatch(/^"30 Nov: \w.*; \w/);
+      expect(await wordsAt(page, ':focus')).toMatch(/^"202 legacy, 30 Nov: \w.*; \w/);
       await page.keyboard.press('ArrowLeft');
       await page.keyboard.press('ArrowDown');
-      expect(await wordsAt(page, ':focus')).toMatch(/^"29 Nov: /);
+      expect(await wordsAt(page, ':focus')).toMatch(/^"202 legacy, 29 Nov: /);
       expect([await daysOf(1).nth(12).getAttribute('tabindex'), await page.locator('.by-guest [tabindex="0"]').count()]).toEqual([
         '0',
         1,
@@ -160,7 +160,7 @@ describe('finding the way to one guest', { timeout: PATIENCE_MS }, () => {
   test("a guest's page fits a phone, and its days have a legend and answer a finger", async () => {
     const page = await visit('guest/101', PHONE);
     await page.locator('.guest-days [role=img]').first().tap();
-    expect(await wordsAt(page, ':focus')).toMatch(/^"17 Nov: backed up/);
+    expect(await wordsAt(page, ':focus')).toMatch(/^"101 db-primary\S*, 17 Nov: backed up/);
     expect(await page.textContent('.guest-days + .legend')).toContain('failed verification');
     const disks = await page.locator('table:has-text("virtio0"):has-text("Size")').boundingBox();
     expect([await overflows(page), disks?.width]).toEqual([false, 328]);

@@ -1,0 +1,67 @@
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { columns, drawnAt, LIVE_PAGE, linksIn, visible } from '../../test/support/drawn.ts';
+import { toText } from './tree.ts';
+import { viewAt } from './views.ts';
+
+/** Two intervals of three hours, of which the first crosses midnight. */
+const METRICS = {
+  subject: { kind: 'node', id: 'pve1' },
+  percentages: columns({ series: 'cpu', last_pct: 7 }),
+  points: columns({ time: '2027-01-04T23:00:00Z', cpu_pct: 90 }, { time: '2027-01-05T02:00:00Z', cpu_pct: 7 }),
+  span: { to: '2027-01-05T05:00:00Z' },
+};
+
+const plotsIn = (drawn) => visible(drawn, 'div').filter(({ attributes }) => attributes['class'] === 'plot');
+const readoutsIn = (plot) => JSON.parse(plot.attributes['data-readouts']);
+
+test.each([
+  ['2027-01-05T05:01:00Z', '7%'],
+  ['2027-01-05T16:00:00Z', '7% (11 h ago)'],
+])('at %s, the last value reads "%s"', (as_of, words) => {
+  const drawn = drawnAt('metrics/node/pve1/year', { Metrics: { ...METRICS, as_of } });
+  expect(visible(drawn, 'b').map(toText)).toEqual([words]);
+  expect(plotsIn(drawn)[0].attributes['aria-label'].includes('now')).toBe(words === '7%');
+});
+
+test("a value stands for its interval, and the axis ends with the last one's end", () => {
+  vi.stubEnv('TZ', 'UTC');
+  onTestFinished(vi.unstubAllEnvs);
+  const tasks = columns(
+    { start: '2027-01-05T03:30:00Z', type: 'vzdump', state: 'failed' },
+    { start: '2027-01-05T02:00:00Z', type: 'vzdump', state: 'ok' },
+  );
+  const [cpu, taskStrip] = plotsIn(drawnAt('metrics/node/pve1/week', { Metrics: METRICS, Tasks: { tasks } }));
+  expect(readoutsIn(cpu)).toEqual([
+    ['25%', '4 Jan, 23:00 to 5 Jan, 02:00 UTC · 90%'],
+    ['75%', '5 Jan, 02:00 to 05:00 UTC · 7%'],
+  ]);
+  expect(readoutsIn(taskStrip)).toEqual([
+    ['50%', expect.stringMatching(/^5 Jan, 02:00 UTC · /)],
+    ['75%', expect.stringMatching(/^5 Jan, 03:30 UTC · /)],
+  ]);
+});
+
+test.each([
+  ['metrics/node/pve1/day', '#incidents/day/pve1'],
+  ['metrics/node/pve1/year', '#incidents/week/pve1'],
+])('%s leads to %s', (route, link) => {
+  expect(linksIn(drawnAt(route, { Metrics: METRICS }))).toContain(link);
+});
+
+test("a page that failed keeps its subject and its periods, and has no model's next call", () => {
+  const Metrics = {
+    kind: 'node-unreachable',
+    error: 'Error (node-unreachable): pve3 is offline.\nNext: get_node_status node=pve3',
+  };
+  const drawn = viewAt('metrics/guest/300/week').draw(LIVE_PAGE, { Metrics });
+  expect(linksIn(drawn)).toEqual([
+    '#guest/300',
+    ...['hour', 'day', 'week', 'month', 'year'].map((frame) => `#metrics/guest/300/${frame}`),
+  ]);
+  expect([toText(drawn).includes('pve3 is offline'), toText(drawn).includes('get_node_status')]).toEqual([true, false]);
+});
+
+test('an error in the settings keeps its advice', () => {
+  const Metrics = { kind: 'tls', error: 'Error (tls): untrusted.\nNext: Set PROXMOX_CA_FILE.' };
+  expect(toText(viewAt('metrics/guest/300').draw(LIVE_PAGE, { Metrics }))).toContain('PROXMOX_CA_FILE');
+});
