@@ -120,7 +120,7 @@ function drawLane(period: Period, grid: Child, journal: Row, incidents: readonly
     'svg',
     { ...ARIA_HIDDEN, height },
     grid,
-    h('line.grid-line', { x2: '100%', y1: '50%', y2: '50%' }),
+    h('line.lane-edge', { x2: '100%', y1: '100%', y2: '100%' }),
     journal['journal'] !== 'read' && h('rect.unrecorded', unreadSpan),
     markRows.map((row, index) => row.map((incident) => drawMarks(period, incident, PADDING_PX + ROW_PX * (index + 0.5)))),
   );
