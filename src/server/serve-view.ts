@@ -21,7 +21,7 @@ import { checkRepeated } from './http/guards.ts';
 import type { Runtime } from './runtime.ts';
 
 const HOST = '127.0.0.1';
-/** The port is free, because an SSH tunnel may have another on its near end. */
+/** Any port is accepted, because an SSH tunnel may have another on its near end. */
 const LOOPBACK_HOST = /^(?:127\.0\.0\.1|localhost|\[::1\])(?::\d+)?$/;
 const NOT_FOUND =
   'There is no page here. Its address changes at every start, so use the one that the view command printed last.\n';

@@ -6,8 +6,8 @@ import type { Gauge } from '../findings/check.ts';
 import { type Answer, healthRows, rows, text, texts } from './answers.ts';
 
 /**
- * The CSS class for a critical finding, for a warning, and for neither. Neither is drawn grey, so it takes a complete health check.
- * Otherwise a backup is `unrated`.
+ * The CSS class for a critical finding or a warning. A mark without a class is grey, which means harmless. Only a complete health
+ * check can show that, so without one, a backup that has no alarm is `unrated`.
  */
 export type Level = 'bad' | 'warn' | 'unrated' | undefined;
 

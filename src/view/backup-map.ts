@@ -135,10 +135,7 @@ function failureList(context: ViewContext, failedGuests: readonly Row[]): Child 
 export function unratedLegend(guests: readonly Row[], alarms: Alarms): Child {
   const isUnrated = (row: Row): boolean => backupLevel(alarms, row) === 'unrated';
   const hasMark = (row: Row): boolean => !['fresh', 'unseen', 'no-job'].includes(kindOf(row)) || hasTroubledDay(row);
-  return (
-    guests.some((row) => isUnrated(row) && hasMark(row)) &&
-    h('span', h('i.swatch.old.unrated'), 'not rated without a complete health check')
-  );
+  return guests.some((row) => isUnrated(row) && hasMark(row)) && h('span', h('i.swatch.old.unrated'), 'severity not checked');
 }
 
 /** Whether the guest's strip of days has a bar or a failure. */

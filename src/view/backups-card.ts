@@ -30,7 +30,7 @@ export function backupsCard(context: ViewContext, answer: Answer): Child {
     isSelection
       ? answerHeader(context, answer, filterLabels(args))
       : drawHeader(context, { Answer: { answer } }, backupHeading(answer), filterLabels(args)),
-    // The map has no alarm colours: the answer has no findings, so a missing backup may be deliberate.
+    // The map is unrated: the answer has no findings, and a missing backup may be deliberate.
     !isSelection && h('div.card-map', backupMap(context, guests, createAlarmLookup(undefined))),
     guests.length <= MAX_UNFOLDED_GUESTS ? list(guests) : byKind,
     orphansPart(context, answer),

@@ -76,6 +76,7 @@ test.each([
     ['2', '1'],
     'day-strip',
   ],
+  ['spares some nodes', { unseen: columns({ what: ['journals'], spared: 'nodes' }) }, ['2', '1'], 'day-strip'],
   ['is incomplete', UNREAD, ['1', '2'], 'day-strip unrated'],
   ['covers only some guests', SOME_GUESTS, ['1', '2'], 'day-strip unrated'],
 ])('if the health check %s, a guest without a backup or an alarm is ranked and coloured so', (_, health, order, level) => {
@@ -85,7 +86,7 @@ test.each([
   );
   const drawn = drawnAt('backups', { Backups: { guests }, Health: { ...alarmsOn([2, 'warning']), ...health } });
   expect([namedIn(drawn), levelOf(drawn, 1), levelOf(drawn, 2)]).toEqual([order, level, 'day-strip warn']);
-  expect([/grey marks/.test(toText(drawn)), /not rated/.test(toText(drawn))]).toEqual([
+  expect([/grey marks/.test(toText(drawn)), /severity not checked/.test(toText(drawn))]).toEqual([
     level === 'day-strip',
     level !== 'day-strip',
   ]);
@@ -94,5 +95,26 @@ test.each([
 
 test("an incomplete health check doesn't put healthy guests among those in trouble", () => {
   const drawn = drawnAt('backups', { Backups: { guests: columns(...many(80, FRESH)) }, Health: UNREAD });
-  expect([namedIn(drawn), /not rated/.test(toText(drawn))]).toEqual([[], false]);
+  expect([namedIn(drawn), /severity not checked/.test(toText(drawn))]).toEqual([[], false]);
+});
+
+test('without an answer from the health check, nothing is grey', () => {
+  const Backups = { answer: { guests: columns({ ...NO_JOB, vmid: 1 }) } };
+  expect(levelOf(viewAt('backups').draw(LIVE_PAGE, { Backups }), 1)).toBe('day-strip unrated');
+});
+
+test("an incomplete health check leaves the squares of guests that can't be seen hatched", () => {
+  const guests = columns(...many(80, FRESH), { ...FRESH, vmid: 1, state: 'hidden', today: 'unseen' });
+  const paths = visible(drawnAt('backups', { Backups: { guests }, Health: UNREAD }), 'path');
+  expect(paths.map(({ attributes }) => String(attributes['class']).split(' ')[0])).toEqual(['fresh-squares', 'unseen-squares']);
+});
+
+test('failed runs are counted in the title and explained in the legend, and an overdue guest stays overdue', () => {
+  const failed = { ...FRESH, failure: 'last run failed', days_failed: ['1970-01-01: locked'] };
+  const guests = columns({ ...failed, vmid: 1 }, { ...failed, vmid: 2, state: 'stale', today: 'old' }, { ...FRESH, vmid: 3 });
+  const drawn = drawnAt('backups', { Backups: { guests } });
+  expect(toText(visible(drawn, 'h1'))).toContain('failed for 2 guests');
+  expect(toHtml(drawn)).toContain('class="swatch failed"');
+  const groups = visible(drawn, 'tr').filter(({ attributes }) => attributes['class'] === 'group');
+  expect(groups.map(toText)).toEqual(['Overdue 1', 'Fresh, but the last run failed 1', 'Fresh 1']);
 });

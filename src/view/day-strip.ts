@@ -61,8 +61,9 @@ export function dayCell(classes: string, subject: string, words: string, figure?
 }
 
 /**
- * Draws one cell per day. Today's has the reason, which is about the present, and any day the error of a run that failed on it. If the verdict is "none found" although a
- * storage wasn't read, the answer calls each day unknown. Those days get the verdict too, with that doubt in their words.
+ * Draws one cell per day. Each has the error of a run that failed on it, and today's has the reason, which is about the present.
+ * If the verdict is "none found" although a storage wasn't read, the answer calls each day unknown. Those days get the verdict
+ * too, with that doubt in their words.
  */
 export function dayStrip(row: Row, level: Level, now: number): Element {
   const [days = '', verified = '', copies = ''] = [text(row, 'days'), text(row, 'days_verified'), text(row, 'days_copies')];

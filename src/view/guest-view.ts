@@ -182,7 +182,6 @@ const AGENT_WORDING: Readonly<Record<string, string>> = {
   disabled: 'no agent',
   'not responding': 'agent not responding',
   enabled: "agent couldn't be asked",
-  responding: 'the agent reports none',
 };
 
 function describeMissingAddress(answer: Answer): string {

@@ -139,3 +139,11 @@ test.each([undefined, { error: 'no answer' }])(
     ).toEqual(['']);
   },
 );
+
+test.each([
+  [{}, 'switched-off'],
+  [{ unseen: columns({ what: ['settings'], kind: 'timeout' }) }, undefined],
+])('a stopped guest is grey only after a complete health check: %j', (Health, cssClass) => {
+  const drawn = drawnAt('guests', { Guests: { guests: columns({ vmid: 100, status: 'stopped' }) }, Health });
+  expect(visible(drawn, 'tr').at(-1)?.attributes['class']).toBe(cssClass);
+});

@@ -46,19 +46,26 @@ export function incidentNodes(incident: Row): readonly string[] {
 }
 
 /**
- * Returns the incidents, each with an `anchor`: the id of its element, which a later answer gives it too. The tool's `id` is only a
- * position, and a lasting incident's `time` moves with the period. So the title names it, with the time only for a reboot or
- * a namesake of an older incident.
+ * Returns the incidents, each with an `anchor`: the id of its element, which a later answer gives it too. That is its title and its
+ * first time, since the tool's `id` is only a position. A fault that was already going on when the period began has only its title,
+ * because its first time moves with the period.
  */
 export function incidentsOf(answer: Answer): readonly Row[] {
-  const oldestFirst = rows(answer, 'incidents').toSorted((a, b) => (time(a, 'time') ?? 0) - (time(b, 'time') ?? 0));
+  const period = periodOfAnswer(answer);
+  const startOf = (incident: Row): number => Math.min(...incidentTimes(incident));
+  const oldestFirst = rows(answer, 'incidents').toSorted((a, b) => startOf(a) - startOf(b));
   return [...groupBy(oldestFirst, titleOf)].flatMap(([title, namesakes]) =>
     namesakes.map((incident, index) => {
-      const needsTime = index > 0 || isReboot(incident);
-      const name = needsTime ? `${title} ${isoMinute(Math.min(...incidentTimes(incident)))}` : title;
+      const mayBeCutOff = index === 0 && startOf(incident) < period.from + MARK_WIDTH * lengthOf(period);
+      const name = mayBeCutOff ? title : `${title} ${isoMinute(startOf(incident))}`;
       return { ...incident, anchor: name.replace(/[^\p{L}\d]+/gu, '-') };
     }),
   );
+}
+
+function periodOfAnswer(answer: Answer): Period {
+  const period = record(answer['period']);
+  return { from: time(period, 'from') ?? 0, to: time(period, 'to') ?? 0 };
 }
 
 function shapeName(row: Row): string {
@@ -90,7 +97,7 @@ export function incidentTimes(incident: Row): readonly number[] {
 }
 
 export function incidentLanes(answer: Answer, linkTo: (node: string) => Child): Child {
-  const period = { from: time(record(answer['period']), 'from') ?? 0, to: time(record(answer['period']), 'to') ?? 0 };
+  const period = periodOfAnswer(answer);
   const journalByNode = new Map(rows(answer, 'nodes').map((row) => [text(row, 'node') ?? '', row]));
   // Put an incident in the lane of each node that it involves, but a reboot only in that of the node that rebooted.
   const incidentsOnNodes = incidentsOf(answer).flatMap((row) =>

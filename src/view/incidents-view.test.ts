@@ -49,8 +49,8 @@ test.each([
 ])('%s marks each time that an incident came, and names the cause of a reboot', (_, drawn) => {
   expect(marksIn(drawn)).toEqual([
     'Node-pve1-went-down-after-disk-errors-2026-11-22T00-00Z 20%',
-    'backup-failed 10%',
-    'backup-failed 50%',
+    'backup-failed-2026-11-21T00-00Z 10%',
+    'backup-failed-2026-11-21T00-00Z 50%',
   ]);
   expect(visible(drawn, 'b').map(toText)).toContain(crash.title);
 });
@@ -163,13 +163,18 @@ test("the other nodes that saw an incident don't read as a part of its title", (
   expect(visible(pageOf({ ...WEEK, incidents }), 'small').map(toText)).toContain('also seen on pve2');
 });
 
-test('an incident keeps its anchor when its id and its beginning move, and a newer namesake gets another', () => {
-  const anchorsOf = (...incidents) =>
-    visible(pageOf({ ...WEEK, events: {}, incidents: columns(...incidents) }), 'details').map(
-      ({ attributes }) => attributes['id'],
-    );
-  const [anchor] = anchorsOf({ ...failure, time: day(21) });
-  const namesake = { ...failure, id: 1, time: day(27), occurrences: [day(27)] };
-  const [newer, older] = anchorsOf(namesake, { ...failure, id: 7, time: day(22), occurrences: [day(22), day(26)] });
-  expect([older, newer === anchor]).toEqual([anchor, false]);
+function anchorsOf(...incidents) {
+  const page = pageOf({ ...WEEK, events: {}, incidents: columns(...incidents) });
+  return visible(page, 'details').map(({ attributes }) => attributes['id']);
+}
+
+test("an incident keeps its anchor when it recurs, and when an older namesake leaves, whose anchor it doesn't take", () => {
+  const [newer, older] = anchorsOf({ ...failure, id: 1, occurrences: [day(22)] }, { ...failure, id: 2, occurrences: [day(27)] });
+  expect(anchorsOf({ ...failure, id: 1, occurrences: [day(27), day(28)] })).toEqual([newer]);
+  expect(older).not.toBe(newer);
+});
+
+test('a fault that began before the period keeps its anchor while its first time moves', () => {
+  const anchorAt = (minute) => anchorsOf({ ...failure, occurrences: [`2026-11-20T00:${minute}:00Z`, day(29)] });
+  expect(anchorAt(10)).toEqual(anchorAt(40));
 });

@@ -65,3 +65,14 @@ test('an error in the settings keeps its advice', () => {
   const Metrics = { kind: 'tls', error: 'Error (tls): untrusted.\nNext: Set PROXMOX_CA_FILE.' };
   expect(toText(viewAt('metrics/guest/300').draw(LIVE_PAGE, { Metrics }))).toContain('PROXMOX_CA_FILE');
 });
+
+test('an interval in which the clocks change gives both offsets', () => {
+  vi.stubEnv('TZ', 'Europe/Berlin');
+  onTestFinished(vi.unstubAllEnvs);
+  const Metrics = {
+    ...METRICS,
+    points: columns({ time: '2026-10-25T00:00:00Z', cpu_pct: 7 }),
+    span: { to: '2026-10-25T02:00:00Z' },
+  };
+  expect(readoutsIn(plotsIn(drawnAt('metrics/node/pve1', { Metrics }))[0])[0][1]).toBe('25 Oct, 02:00 UTC+2 to 03:00 UTC+1 · 7%');
+});

@@ -41,3 +41,8 @@ test('a view and a card show the note on reused data once', () => {
   expect([page, ...cards].map((drawn) => toText(drawn).match(/Read earlier:/g)?.length)).toEqual([1, 1, 1]);
   expect(toText(page)).not.toContain('Another note.');
 });
+
+test("a failed refresh gives no model's next call", () => {
+  const failure = { kind: 'upstream', error: 'Error (upstream): it broke\nNext: check_health' };
+  expect(toText(drawReadState({ isRefreshing: false, failure }))).toMatch(/it broke$/);
+});

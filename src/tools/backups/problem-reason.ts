@@ -2,7 +2,7 @@
 
 import { formatDuration } from '../../answer/units.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
-import { describeDoubts, failedRunsText, listCoverageIssues, loggedErrorsText } from '../../models/backups/coverage-issues.ts';
+import { describeDoubts, lastFailureText, listCoverageIssues, loggedErrorsText } from '../../models/backups/coverage-issues.ts';
 import { lossText } from '../../models/backups/left-out.ts';
 import { disabledJobsText } from '../../models/backups/near-miss.ts';
 import { safetyIssues } from '../../models/backups/safety-issues.ts';
@@ -17,7 +17,7 @@ import { isHarmful } from '../../pve/tasks/survived-errors.ts';
  */
 export function backupProblemReason(coverage: GuestCoverage, restorable: Restorable): string | undefined {
   // A failure counts from the first morning, while the backup before it is still fresh.
-  return [failedRunsText(coverage), findOtherReason(coverage, restorable)].filter(Boolean).join('; ') || undefined;
+  return [lastFailureText(coverage), findOtherReason(coverage, restorable)].filter(Boolean).join('; ') || undefined;
 }
 
 function findOtherReason(coverage: GuestCoverage, restorable: Restorable): string | undefined {
@@ -47,11 +47,11 @@ function describeSafetyIssue({ flaws, safety }: GuestCoverage): string | undefin
 
 function whyMissingOrLate(coverage: GuestCoverage): string | undefined {
   if (coverage.nearMiss?.why === 'disabled') return disabledJobsText(coverage.nearMiss.jobs);
-  // The failure is reason enough.
-  if (failedRunsText(coverage) !== undefined) return undefined;
   // `targets` has the enabled jobs that select the guest, and is undefined if jobs can't be read.
   const { targets, copies: allBackups, usableCopies } = coverage;
   if (targets?.length === 0) return 'not in any job';
+  // The failure is reason enough.
+  if (lastFailureText(coverage) !== undefined) return undefined;
   if (coverage.guest.lock !== undefined) return `locked (${coverage.guest.lock})`;
   // If the newest backup is damaged, give that as the reason, rather than an issue that all the backups share.
   const isNewestDamaged = allBackups[0] !== usableCopies[0];

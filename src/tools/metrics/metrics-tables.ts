@@ -87,7 +87,7 @@ export const OUTPUT = {
     to: time(),
     resolution: text(),
     gaps: text('times without measurements'),
-    may_be_too_new: extra(bool('true if nothing was recorded although it is running')),
+    may_be_too_new: extra(bool('for the dashboard: true if it runs, but this timeframe has no point yet')),
   }),
   percentages: table(
     { series: text(), ...statColumns(percent), ...COMMON_COLUMNS, ...WARN_COLUMN },

@@ -108,6 +108,8 @@ export function runPage(clock: Clock, configured: string): void {
   }
 
   function goBackOrForward(): void {
+    // An entry without an id is new: the user has pasted an address.
+    isArriving = history.state === null;
     leaveView({ from: entry, backTo: currentEntry() });
     openView();
   }

@@ -95,3 +95,38 @@ test("a job's count of failures isn't given as that of the guest that failed las
     expect.stringMatching(/2 failures in a row .*; the last run failed for 102/),
   ]);
 });
+
+test('its marks have the colour of the warning about its job', async () => {
+  const [strip] = visible(lineOf(await pageOf(morningAfter(), 'backups'), 101), 'span');
+  expect(strip.attributes['class']).toBe('day-strip warn');
+});
+
+test("another job's later success doesn't hide the failure", async () => {
+  const world = new BackupWorld();
+  world.addJob('offsite', world.pbs);
+  world.addJob('nightly', world.nas);
+  world.nights(2);
+  world.guest(101).fails = true;
+  world.runNow(world.jobs[0]);
+  world.guest(101).fails = false;
+  world.runNow(world.jobs[1]);
+  const page = await pageOf(world, 'backups');
+  expect([whyOf(page, 100), whyOf(page, 101)]).toEqual(['', `its last run to pbs failed: ${ERROR}`]);
+});
+
+test("an old failure doesn't hide that the guest has left its job", async () => {
+  const world = morningAfter();
+  world.jobs[0].exclude = [101];
+  world.nights(5);
+  expect(whyOf(await pageOf(world, 'backups'), 101)).toContain('not in any job');
+});
+
+test('a storage that is down shows, although another job works', async () => {
+  const world = new BackupWorld();
+  world.addJob('offsite', world.pbs);
+  world.addJob('nightly', world.nas);
+  world.nights(2);
+  world.pbs.state = 'dead';
+  world.nights(1);
+  expect(whyOf(await pageOf(world, 'backups'), 101)).toContain('is not online');
+});

@@ -40,7 +40,8 @@ describe('open sections', { timeout: PATIENCE_MS }, () => {
       incidents: columns(...incidents),
     };
     await page.route('**/call', (route) => route.fulfill({ json: { answer } }));
-    await page.click('[data-again]');
+    // Unlike a click, this leaves the focus where it is, as a late answer does.
+    await page.dispatchEvent('[data-again]', 'click');
     await loaded(page, answer.period.title);
   }
 
@@ -50,13 +51,6 @@ describe('open sections', { timeout: PATIENCE_MS }, () => {
     await page.click('.incident summary:has-text("Backup failed")');
     await answerWith(page, ['Disk failed', 'Backup failed', 'Start failed']);
     expect(await openIncidents(page)).toEqual(['Backup failed']);
-
-    await page.focus('.incident summary:has-text("Backup failed")');
-    await page.route('**/call', (route) =>
-      route.fulfill({ json: { answer: { period: { title: 'one left' }, incidents: columns({ title: 'Backup failed' }) } } }),
-    );
-    await page.dispatchEvent('[data-again]', 'click');
-    await loaded(page, 'one left');
     expect(await page.textContent(':focus b')).toBe('Backup failed');
     expect(faults).toEqual([]);
     await page.close();
@@ -70,13 +64,16 @@ describe('open sections', { timeout: PATIENCE_MS }, () => {
     const copy = await open(browser, page.url(), { viewport: { width: 360, height: 400 } });
     await page.reload();
     await page.waitForSelector('.incident');
-    for (const each of [page, copy.page]) {
+    const pasted = await open(browser, `${view.url}#find/none`, { viewport: { width: 360, height: 400 } });
+    await pasted.page.goto(page.url());
+    await pasted.page.waitForSelector('.incident');
+    for (const each of [page, copy.page, pasted.page]) {
       expect(await openIncidents(each)).toEqual(titles);
       expect((await each.locator('.incident[open] > summary').boundingBox())?.y).toBeLessThan(400);
     }
     await page.click('.incident[open] > summary');
     await page.waitForURL(/#incidents$/);
-    await Promise.all([page.close(), copy.page.close()]);
+    await Promise.all([page.close(), copy.page.close(), pasted.page.close()]);
   });
 
   test("a click on an item's evidence opens it, and the Overview comes back as it was left", async () => {
