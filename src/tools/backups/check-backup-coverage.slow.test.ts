@@ -56,7 +56,7 @@ describe('check_backup_coverage', () => {
     const of = (vmid: number) => rows.find((row) => row['vmid'] === String(vmid));
     expect(of(100)).toMatchObject({ days: 'b'.repeat(14), reason: 'its backups lack scsi1 (500 GiB on nas-media)' });
     expect(of(122)?.['days']).toMatch(/^b+o+$/);
-    expect(of(122)?.['reason']).toMatch(/^failed \d+ times: not running after/);
+    expect(of(122)?.['reason']).toMatch(/^last \d+ runs failed: not running after/);
     // pbs-offsite can't be read.
     expect(of(124)).toMatchObject({ days: '?'.repeat(14), reason: 'not in any job' });
     expect(of(131)?.['days']).toBe('?'.repeat(14));

@@ -92,7 +92,7 @@ test("a job's count of failures isn't given as that of the guest that failed las
   world.nights(1);
   const { findings } = await world.ask('check_health', { check: ['B14'] });
   expect(findings.map(({ evidence }) => evidence)).toEqual([
-    expect.stringMatching(/2 failures in a row .*; the last run failed for 102/),
+    expect.stringMatching(/2 failures in a row .*; last run: 102/),
   ]);
 });
 
