@@ -1,6 +1,6 @@
 /** A guest's backups day by day, as a strip of cells, and the legend for it. */
 
-import { isoTime } from '../answer/units.ts';
+import { isoDate } from '../answer/units.ts';
 import { DAY } from '../util/time/durations.ts';
 import { type Alarms, type Level, withLevel, worstLevel } from './alarms.ts';
 import { type Row, text, texts } from './answers.ts';
@@ -93,7 +93,7 @@ export function dayStrip(row: Row, level: Level, now: number): Element {
 
 /** Returns the error of a run that failed on the day (in UTC) of this time. */
 function findFailure(row: Row, at: number): string | undefined {
-  const prefix = `${isoTime(at)?.slice(0, 10)}: `;
+  const prefix = `${isoDate(at)}: `;
   return texts(row, 'days_failed')
     .find((entry) => entry.startsWith(prefix))
     ?.slice(prefix.length);

@@ -3,7 +3,7 @@
  * backup on a storage or datastore. A *run* is known from a task's log.
  */
 
-import { isoTime } from '../../answer/units.ts';
+import { isoDate } from '../../answer/units.ts';
 import type { BackupCopy } from '../../models/backups/copy.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import { type BackupHistory, type GuestRun, lacksWholeLog, runsOn } from '../../models/backups/history/history.ts';
@@ -115,7 +115,7 @@ export function copyCountByDay({ safety }: GuestCoverage, now: number): string |
 export function failuresByDay({ runs }: GuestCoverage, now: number): readonly string[] {
   const firstMidnight = (Math.floor(now / DAY) - DAYS + 1) * DAY;
   const failedRuns = runs.filter(({ ok, time }) => !ok && time >= firstMidnight);
-  const byDate = groupBy(failedRuns, ({ time }) => isoTime(time)?.slice(0, 10));
+  const byDate = groupBy(failedRuns, ({ time }) => isoDate(time));
   return [...byDate].map(([date, [{ why = 'no reason given' }]]) => `${date}: ${why}`);
 }
 
