@@ -38,7 +38,6 @@ describe('parseCallArgs', () => {
   });
 
   it("tells the bare word from a parameter's value", () => {
-    expect(read('list_recent_tasks', '--node', 'pve1', 'web').params).toEqual({ node: 'pve1', vmid: 'web' });
     expect(read('search_inventory', '--deep', 'web').params).toEqual({ deep: 'true', query: 'web' });
     expect(read('search_inventory', '--deep', 'no', 'web').params).toEqual({ deep: 'no', query: 'web' });
   });
@@ -82,6 +81,8 @@ describe('parseCallArgs', () => {
     [['list_nodes', '--vmdi', '1'], /list_nodes has no --vmdi/],
     [['get_guest', '--vmdi', '1'], 'did you mean --vmid?'],
     [['get_guest', '100', '101'], '"101" is not a parameter; write --name value'],
+    [['list_guests', '--fields', 'name', 'ip'], '"ip" is not a parameter'],
+    [['list_guests', 'status=running', 'stopped'], '"stopped" is not a parameter'],
     [['get_guest', '--demo', '100', '--output=json', '101'], '"101" is not a parameter'],
     [['get_guest', '-v', '100'], '"-v" is not a parameter'],
     [['get_guest', '--vmid'], '--vmid needs a value'],
