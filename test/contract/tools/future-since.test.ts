@@ -9,6 +9,7 @@ test.each([
   ['check_backup_coverage', { since, until }],
   ['get_incident_timeline', { since }],
   ['get_metrics', { node: 'pve1', since }],
+  ['get_metrics', { node: 'pve1', since: new Date(1000 * NOW).toISOString() }],
   ['get_metrics', { node: 'pve1', since, until }],
   ['review_access', { list: 'logins', since }],
   ['review_access', { list: 'logins', since, until }],
@@ -33,4 +34,5 @@ test.each([
 test("get_metrics doesn't take a period before 1970 for one in the future", async () => {
   const { errorKind, text } = await new HomeLab().ask('get_metrics', { node: 'pve1', until: '5000w' });
   expect(errorKind, text).toBeUndefined();
+  expect(text).not.toContain('?Z');
 });
