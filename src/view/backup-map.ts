@@ -29,7 +29,7 @@ export const BACKUP_KINDS = [
   { kind: 'incomplete', words: 'fresh, but lacking a disk or mount point' },
   { kind: 'doubtful', words: 'fresh, but in doubt' },
   { kind: 'fresh-without-job', words: 'in no enabled job, with a fresh backup' },
-  { kind: 'failed', words: 'fresh, but the last run failed' },
+  { kind: 'failed', words: 'fresh, but a run failed' },
   { kind: 'unseen', words: "can't be seen" },
   { kind: 'no-job', words: 'in no enabled job, no fresh backup seen' },
   { kind: 'old', words: 'overdue' },
@@ -90,7 +90,7 @@ export function backupHeading(answer: Answer): string {
   // On a large cluster the answer may cover only some guests, because some backup servers must be queried one guest at a time.
   const heading = freshnessHeading(guests, answer['cursor'] === undefined ? 'guest' : 'checked guest');
   const { length: failedCount } = guests.filter(hasFailed);
-  return failedCount === 0 ? heading : `${heading} The last run failed for ${count(failedCount, 'guest')}.`;
+  return failedCount === 0 ? heading : `${heading} The last run to a storage failed for ${count(failedCount, 'guest')}.`;
 }
 
 /** @param guestList the reply that lists every guest. Guests whose backups weren't queried are drawn as "can't be seen". */

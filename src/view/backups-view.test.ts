@@ -116,5 +116,5 @@ test('failed runs are counted in the title and explained in the legend, and an o
   expect(toText(visible(drawn, 'h1'))).toContain('failed for 2 guests');
   expect(toHtml(drawn)).toContain('class="swatch failed"');
   const groups = visible(drawn, 'tr').filter(({ attributes }) => attributes['class'] === 'group');
-  expect(groups.map(toText)).toEqual(['Overdue 1', 'Fresh, but the last run failed 1', 'Fresh 1']);
+  expect(groups.map(toText)).toEqual(['Overdue 1', 'Fresh, but a run failed 1', 'Fresh 1']);
 });

@@ -20,3 +20,8 @@ test('infos never stand under "No problems found"', () => {
   expect(headingOf(Health)).not.toContain('No problems');
   expect(headingOf({ verdict: Health.verdict })).toContain(NONE_SEEN);
 });
+
+test('an agent that responds is no proof of no address, since the request for its addresses can fail', () => {
+  const Guest = { guest: { status: 'running', agent: 'responding' }, nics: columns({ nic: 'net0' }) };
+  expect(toText(visible(partNamed(drawnAt('guest/100', { Guest }), 'Network'), 'h2'))).toBe('no known address');
+});

@@ -47,20 +47,25 @@ export function incidentNodes(incident: Row): readonly string[] {
 
 /**
  * Returns the incidents, each with an `anchor`: the id of its element, which a later answer gives it too. That is its title and its
- * first time, since the tool's `id` is only a position. A fault that was already going on when the period began has only its title,
- * because its first time moves with the period.
+ * time, since the tool's `id` is only a position. A fault that recurs, or lasts from before the period, has only its title, because
+ * its first time moves with the period.
  */
 export function incidentsOf(answer: Answer): readonly Row[] {
   const period = periodOfAnswer(answer);
   const startOf = (incident: Row): number => Math.min(...incidentTimes(incident));
+  function mayMove(incident: Row): boolean {
+    const start = startOf(incident);
+    const lastsFromEdge = start < period.from + MARK_WIDTH * lengthOf(period) && (time(incident, 'until') ?? start) > start;
+    return lastsFromEdge || (number(incident, 'times') ?? 1) > 1;
+  }
   const oldestFirst = rows(answer, 'incidents').toSorted((a, b) => startOf(a) - startOf(b));
-  return [...groupBy(oldestFirst, titleOf)].flatMap(([title, namesakes]) =>
-    namesakes.map((incident, index) => {
-      const mayBeCutOff = index === 0 && startOf(incident) < period.from + MARK_WIDTH * lengthOf(period);
-      const name = mayBeCutOff ? title : `${title} ${isoMinute(startOf(incident))}`;
+  return [...groupBy(oldestFirst, titleOf)].flatMap(([title, namesakes]) => {
+    const untimed = namesakes.find(mayMove);
+    return namesakes.map((incident) => {
+      const name = incident === untimed ? title : `${title} ${isoMinute(startOf(incident))}`;
       return { ...incident, anchor: name.replace(/[^\p{L}\d]+/gu, '-') };
-    }),
-  );
+    });
+  });
 }
 
 function periodOfAnswer(answer: Answer): Period {

@@ -49,8 +49,8 @@ test.each([
 ])('%s marks each time that an incident came, and names the cause of a reboot', (_, drawn) => {
   expect(marksIn(drawn)).toEqual([
     'Node-pve1-went-down-after-disk-errors-2026-11-22T00-00Z 20%',
-    'backup-failed-2026-11-21T00-00Z 10%',
-    'backup-failed-2026-11-21T00-00Z 50%',
+    'backup-failed 10%',
+    'backup-failed 50%',
   ]);
   expect(visible(drawn, 'b').map(toText)).toContain(crash.title);
 });
@@ -168,13 +168,17 @@ function anchorsOf(...incidents) {
   return visible(page, 'details').map(({ attributes }) => attributes['id']);
 }
 
-test("an incident keeps its anchor when it recurs, and when an older namesake leaves, whose anchor it doesn't take", () => {
-  const [newer, older] = anchorsOf({ ...failure, id: 1, occurrences: [day(22)] }, { ...failure, id: 2, occurrences: [day(27)] });
-  expect(anchorsOf({ ...failure, id: 1, occurrences: [day(27), day(28)] })).toEqual([newer]);
-  expect(older).not.toBe(newer);
+test("a single incident keeps its anchor to the period's edge, and leaves it to no namesake", () => {
+  const onceOn = (date) => ({ ...failure, times: 1, occurrences: [day(date)] });
+  const [newer, older] = anchorsOf(onceOn(20), onceOn(27));
+  expect([anchorsOf(onceOn(27)), older]).toEqual([[newer], expect.stringContaining('2026-11-20')]);
 });
 
-test('a fault that began before the period keeps its anchor while its first time moves', () => {
-  const anchorAt = (minute) => anchorsOf({ ...failure, occurrences: [`2026-11-20T00:${minute}:00Z`, day(29)] });
-  expect(anchorAt(10)).toEqual(anchorAt(40));
+test.each([
+  ['recurs every night', { times: 7 }, [day(20), day(21)]],
+  ['lasts from before the period', { times: 1, until: day(29) }, ['2026-11-20T00:10:00Z', '2026-11-20T00:40:00Z']],
+])('a fault that %s keeps its anchor while its first time moves, and shares it with no other', (_, more, starts) => {
+  const [earlier, later] = starts.map((start) => ({ ...failure, ...more, occurrences: [start] }));
+  expect(anchorsOf(earlier)).toEqual(anchorsOf(later));
+  expect(new Set(anchorsOf(earlier, later)).size).toBe(2);
 });

@@ -2,13 +2,20 @@
 
 import { formatDuration } from '../../answer/units.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
-import { describeDoubts, lastFailureText, listCoverageIssues, loggedErrorsText } from '../../models/backups/coverage-issues.ts';
+import {
+  describeDoubts,
+  failureStreak,
+  lastFailureText,
+  listCoverageIssues,
+  loggedErrorsText,
+} from '../../models/backups/coverage-issues.ts';
 import { lossText } from '../../models/backups/left-out.ts';
 import { disabledJobsText } from '../../models/backups/near-miss.ts';
 import { safetyIssues } from '../../models/backups/safety-issues.ts';
 import type { Restorable } from '../../models/backups/verdict.ts';
 import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
 import { isHarmful } from '../../pve/tasks/survived-errors.ts';
+import { unique } from '../../util/collections/unique.ts';
 
 /**
  * Briefly explains why a guest has no fresh backup, or what is wrong with the one that it has.
@@ -17,7 +24,11 @@ import { isHarmful } from '../../pve/tasks/survived-errors.ts';
  */
 export function backupProblemReason(coverage: GuestCoverage, restorable: Restorable): string | undefined {
   // A failure counts from the first morning, while the backup before it is still fresh.
-  return [lastFailureText(coverage), findOtherReason(coverage, restorable)].filter(Boolean).join('; ') || undefined;
+  return (
+    unique([lastFailureText(coverage), findOtherReason(coverage, restorable)])
+      .filter(Boolean)
+      .join('; ') || undefined
+  );
 }
 
 function findOtherReason(coverage: GuestCoverage, restorable: Restorable): string | undefined {
@@ -50,8 +61,8 @@ function whyMissingOrLate(coverage: GuestCoverage): string | undefined {
   // `targets` has the enabled jobs that select the guest, and is undefined if jobs can't be read.
   const { targets, copies: allBackups, usableCopies } = coverage;
   if (targets?.length === 0) return 'not in any job';
-  // The failure is reason enough.
-  if (lastFailureText(coverage) !== undefined) return undefined;
+  // The failure of its very last run is reason enough.
+  if (failureStreak(coverage).count > 0) return undefined;
   if (coverage.guest.lock !== undefined) return `locked (${coverage.guest.lock})`;
   // If the newest backup is damaged, give that as the reason, rather than an issue that all the backups share.
   const isNewestDamaged = allBackups[0] !== usableCopies[0];

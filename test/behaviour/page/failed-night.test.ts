@@ -91,9 +91,7 @@ test("a job's count of failures isn't given as that of the guest that failed las
   world.guest(102).fails = true;
   world.nights(1);
   const { findings } = await world.ask('check_health', { check: ['B14'] });
-  expect(findings.map(({ evidence }) => evidence)).toEqual([
-    expect.stringMatching(/2 failures in a row .*; last run: 102/),
-  ]);
+  expect(findings.map(({ evidence }) => evidence)).toEqual([expect.stringMatching(/2 failures in a row .*; last run: 102/)]);
 });
 
 test('its marks have the colour of the warning about its job', async () => {
@@ -112,6 +110,11 @@ test("another job's later success doesn't hide the failure", async () => {
   world.runNow(world.jobs[1]);
   const page = await pageOf(world, 'backups');
   expect([whyOf(page, 100), whyOf(page, 101)]).toEqual(['', `its last run to pbs failed: ${ERROR}`]);
+  expect(toText(partNamed(await pageOf(world, ''), 'Backups'))).toContain(ERROR);
+
+  // Nor does that failure hide that no job has run since.
+  world.now += 4 * 86_400;
+  expect(whyOf(await pageOf(world, 'backups'), 101).split('; ')).toHaveLength(3);
 });
 
 test("an old failure doesn't hide that the guest has left its job", async () => {

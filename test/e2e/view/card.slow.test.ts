@@ -44,7 +44,7 @@ describe('in a host without optional features, a card', { timeout: PATIENCE_MS }
     [
       'check_backup_coverage',
       {},
-      /^14 of 32 guests have a fresh backup, 3 of them lacking a disk or mount point; 5 can't be confirmed\. The last run failed for 4 guests\.$/,
+      /^14 of 32 guests have a fresh backup, 3 of them lacking a disk or mount point; 5 can't be confirmed\. The last run to a storage failed for 4 guests\.$/,
     ],
     ['get_guest', WEB, /^web-01 \(VM 100\) on pve1 is running/],
     ['get_incident_timeline', { since: '7d' }, /\. \d+ incidents in all\.$/],
