@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { parseInterfaces, parsePendingNetwork } from './read-node-network.ts';
+import { stubCall } from '../../../test/support/stub-call.ts';
+import { NO_GAPS } from '../../api/reading.ts';
+import { bridgeCoverage, parseInterfaces, parsePendingNetwork } from './read-node-network.ts';
 
 describe('parseInterfaces', () => {
   test('interfaces are sorted, and rows without a name are dropped', () => {
@@ -72,4 +74,10 @@ test('counts the changed lines in a diff, ignoring the header', () => {
   expect(parsePendingNetwork(diff)).toEqual({ added: 2, removed: 1, diff });
   expect(parsePendingNetwork(undefined)).toBeUndefined();
   expect(parsePendingNetwork(' \n')).toBeUndefined();
+});
+
+test("before 8.0, all bridges are visible, so a read of the token's privileges that hangs holds nothing up", async () => {
+  const call = stubCall(() => new Promise(() => undefined), '7.4.19');
+  const stillWaiting = new Promise((resolve) => setImmediate(resolve, 'still waiting'));
+  expect(await Promise.race([bridgeCoverage(call), stillWaiting])).toEqual(NO_GAPS);
 });
