@@ -71,13 +71,14 @@ test.each([
 
 // A request that finds no idle connection waits two round trips for its own, so these open theirs in the first round.
 test.each([
-  ['check_backup_coverage', '/storage'],
-  ['check_capacity', '/access/acl'],
-  ['check_token_access', '/access/roles'],
-  ['list_node_network', '/access/acl'],
-  ['list_replication', '/cluster/replication'],
-])('over a VPN, %s asks for %s in its first round', async (tool, path) => {
-  const { later } = await roundsOf(overVpn(await createCluster()), tool, {});
+  ['check_backup_coverage', {}, '/storage'],
+  ['check_capacity', {}, '/access/acl'],
+  ['check_token_access', {}, '/access/roles'],
+  ['get_guest', { vmid: 100 }, '/storage'],
+  ['list_node_network', {}, '/access/acl'],
+  ['list_replication', {}, '/cluster/replication'],
+])('over a VPN, %s %j asks for %s in its first round', async (tool, args, path) => {
+  const { later } = await roundsOf(overVpn(await createCluster()), tool, args);
   expect(later[0]).toContain(path);
 });
 
