@@ -9,7 +9,7 @@ const root = new URL('../..', import.meta.url);
 const PICTURES = [
   { name: 'overview', route: '', colorScheme: 'light', height: 730 },
   { name: 'what-happened', route: 'incidents', colorScheme: 'light', height: 793, click: '.reboot summary' },
-  { name: 'backups', route: 'backups', colorScheme: 'dark', height: 674 },
+  { name: 'backups', route: 'backups', colorScheme: 'dark', height: 669 },
 ];
 
 const paths = ['chromium-headless-shell', 'chromium', 'google-chrome'].map((name) => `/usr/bin/${name}`);
