@@ -49,6 +49,8 @@ export function incidentNodes(incident: Row): readonly string[] {
  * Returns the incidents, each with an `anchor`: the id of its element, which a later answer gives it too. That is its title and its
  * time, since the tool's `id` is only a position. A fault that recurs, or lasts from before the period, has only its title, because
  * its first time moves with the period.
+ *
+ * Limit: an anchor changes when its fault first recurs. Of several such faults with one title, only the oldest goes without its time.
  */
 export function incidentsOf(answer: Answer): readonly Row[] {
   const period = periodOfAnswer(answer);

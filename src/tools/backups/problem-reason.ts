@@ -15,7 +15,6 @@ import { safetyIssues } from '../../models/backups/safety-issues.ts';
 import type { Restorable } from '../../models/backups/verdict.ts';
 import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
 import { isHarmful } from '../../pve/tasks/survived-errors.ts';
-import { unique } from '../../util/collections/unique.ts';
 
 /**
  * Briefly explains why a guest has no fresh backup, or what is wrong with the one that it has.
@@ -24,11 +23,7 @@ import { unique } from '../../util/collections/unique.ts';
  */
 export function backupProblemReason(coverage: GuestCoverage, restorable: Restorable): string | undefined {
   // A failure counts from the first morning, while the backup before it is still fresh.
-  return (
-    unique([lastFailureText(coverage), findOtherReason(coverage, restorable)])
-      .filter(Boolean)
-      .join('; ') || undefined
-  );
+  return [lastFailureText(coverage), findOtherReason(coverage, restorable)].filter(Boolean).join('; ') || undefined;
 }
 
 function findOtherReason(coverage: GuestCoverage, restorable: Restorable): string | undefined {
@@ -61,12 +56,13 @@ function whyMissingOrLate(coverage: GuestCoverage): string | undefined {
   // `targets` has the enabled jobs that select the guest, and is undefined if jobs can't be read.
   const { targets, copies: allBackups, usableCopies } = coverage;
   if (targets?.length === 0) return 'not in any job';
-  // The failure of its very last run is reason enough.
+  // If the guest's latest run failed, `lastFailureText` already gives the reason.
   if (failureStreak(coverage).count > 0) return undefined;
   if (coverage.guest.lock !== undefined) return `locked (${coverage.guest.lock})`;
   // If the newest backup is damaged, give that as the reason, rather than an issue that all the backups share.
   const isNewestDamaged = allBackups[0] !== usableCopies[0];
-  const [issue] = isNewestDamaged ? coverage.flaws : listCoverageIssues(coverage);
+  const issues = isNewestDamaged ? coverage.flaws : listCoverageIssues(coverage);
+  const issue = issues.find((each) => each !== lastFailureText(coverage));
   if (issue !== undefined) return issue;
   // A template never changes, so its backup can't be too old.
   if (targets === undefined || (coverage.guest.template && coverage.age !== undefined)) return undefined;
