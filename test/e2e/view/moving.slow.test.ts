@@ -149,7 +149,8 @@ describe('finding the way to one guest', { timeout: PATIENCE_MS }, () => {
       expect(await wordsAt(page, ':focus')).toMatch(/^"202 legacy, 30 Nov: \w.*; \w/);
       await page.keyboard.press('ArrowLeft');
       await page.keyboard.press('ArrowDown');
-      expect(await wordsAt(page, ':focus')).toMatch(/^"121 monitoring, 29 Nov: /);
+      const secondGuest = await page.locator('.by-guest th').nth(1).textContent();
+      expect(await wordsAt(page, ':focus')).toContain(`"${secondGuest}, 29 Nov: `);
       expect([await daysOf(1).nth(12).getAttribute('tabindex'), await page.locator('.by-guest [tabindex="0"]').count()]).toEqual([
         '0',
         1,
