@@ -35,7 +35,9 @@ describe('the layouts of large clusters', { timeout: 2 * PATIENCE_MS }, () => {
     await loaded(page, 'fresh backup');
     expect(await page.locator('.by-guest th').count()).toBeLessThan(60);
     await page.focus('.by-node [tabindex="0"]');
-    expect(await page.getAttribute(':focus', 'aria-label')).toMatch(/^30 Nov: no fresh backup found for \d+ of \d+ guests$/);
+    expect(await page.getAttribute(':focus', 'aria-label')).toMatch(
+      /^pve\d, 30 Nov: no fresh backup found for \d+ of \d+ guests$/,
+    );
     const figures = async (selector: string) => (await page.locator(selector).allTextContents()).sort();
     expect(await figures('.by-node tr:has(th) .number')).toEqual(await figures('.node-block b'));
     await expectUsable();
