@@ -181,7 +181,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
     expect(answer(role, 'check_backup_coverage', { state: 'stale' })).toMatch(/^302\t/m);
     expect(answer(role, 'check_health', { vmid: 302 })).toMatch(/\tPVE-B14\t.*\tB09 /);
     const nights =
-      /office-nightly\W+9 failures in a row since 2026-12-08 on pve1; last run: 302 fileserv: .*No space left on device/;
+      /office-nightly\W+9 failures in a row since 2026-12-08 on pve1, last run: 302 fileserv: .*No space left on device/;
     expect(answer(role, 'get_cluster_overview')).toMatch(nights);
   });
 

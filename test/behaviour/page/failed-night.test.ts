@@ -91,7 +91,7 @@ test("a job's count of failures isn't given as that of the guest that failed las
   world.guest(102).fails = true;
   world.nights(1);
   const { findings } = await world.ask('check_health', { check: ['B14'] });
-  expect(findings.map(({ evidence }) => evidence)).toEqual([expect.stringMatching(/2 failures in a row .*; last run: 102/)]);
+  expect(findings.map(({ evidence }) => evidence)).toEqual([expect.stringMatching(/2 failures in a row .*, last run: 102/)]);
 });
 
 test('its marks have the colour of the warning about its job', async () => {
