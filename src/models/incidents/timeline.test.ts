@@ -61,7 +61,7 @@ describe('taskEvents', () => {
   test('in a long period, the runs of a nightly job are one event, at the first of them', () => {
     const nights = [1, 2, 3].map((ago) => task('aptupdate', { upid: `${ago}`, start: NOW - ago * 86_400, state: 'failed' }));
     const events = taskEvents(nights, { from: NOW - 7 * 86_400, to: NOW }, new Map([['1', '401']]));
-    expect(events).toMatchObject([{ time: NOW - 3 * 86_400, level: 'error', what: expect.stringMatching(/3 times; .*: 401$/) }]);
+    expect(events).toMatchObject([{ time: NOW - 3 * 86_400, level: 'error', what: expect.stringMatching(/3 times, .*: 401$/) }]);
   });
 });
 

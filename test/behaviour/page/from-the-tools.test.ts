@@ -63,5 +63,5 @@ test("a backup that keeps failing says when its last run began and ended, since 
     lab.addTask('vzdump', 100, hours * HOUR, 'job errors');
     lab.tasks.at(-1).endtime += 59 * 60;
   }
-  expect(toText(await pageOf(lab, 'incidents'))).toMatch(/began 2026-11-30T02:00Z and ended 2026-11-30T02:59Z/);
+  expect(toText(await pageOf(lab, 'incidents'))).toMatch(/began 2026-11-30T02:00Z, ended 02:59/);
 });
