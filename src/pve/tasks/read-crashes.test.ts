@@ -22,3 +22,14 @@ test.each([
 ])('with the tasks %j, the node crashed %j days ago', (types, days) => {
   expect(crashesIn(history(types), NOW).map((time) => (NOW - time) / DAY)).toEqual(days);
 });
+
+test('a boot keeps its time while the uptime lags by some seconds', () => {
+  const tasks = history(['startall', 'aptupdate']);
+  expect([-1, 4, 9].map((lag) => crashesIn(tasks, NOW + lag))).toEqual([[NOW], [NOW], [NOW]]);
+});
+
+test("the uptime dates a boot if the task's id is far off", () => {
+  const [, ...older] = history(['startall', 'aptupdate']);
+  const startAll = task('startall', { start: NOW + 30, upid: `UPID:n1:1:${(DAY * 100).toString(16)}` });
+  expect(crashesIn([startAll, ...older], NOW)).toEqual([NOW]);
+});
