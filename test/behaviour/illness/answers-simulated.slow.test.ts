@@ -1,9 +1,9 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { pbs } from '../../../src/pbs/api/product.ts';
 import { pve } from '../../../src/pve/api/product.ts';
 import { TOOL_INDEX } from '../../../src/server/tool-index.ts';
 import { simulated } from './scenes.ts';
-import { prepareReports, sweepAnswers } from './sweeps.ts';
+import { prepareAnswers, prepareReports } from './sweeps.ts';
 
 /** The endpoints that no call reads on this cluster, and why. */
 const UNREACHED = {
@@ -17,16 +17,16 @@ const UNREACHED = {
 
 const scene = await simulated({ role: 'full', release: '9.3' });
 
-test.each(TOOL_INDEX.map(({ name }) => name))('%s keeps its answer, and that stays true', async (tool) => {
-  const { wrong, endpoints } = await sweepAnswers(scene, tool);
-  expect(endpoints.size).toBeGreaterThan(0);
-  expect(wrong).toEqual([]);
+const reached = new Set((await prepareReports(scene, '')).endpoints);
+
+describe.each(TOOL_INDEX.map(({ name }) => name))('%s keeps its answer, and that stays true', async (tool) => {
+  const { trials, endpoints } = await prepareAnswers(scene, tool);
+  for (const endpoint of endpoints) reached.add(endpoint);
+  test('it reads an endpoint', () => expect(endpoints.size).toBeGreaterThan(0));
+  test.each(trials)('%s', async (_, faults) => expect(await faults()).toEqual([]));
 });
 
-test('the sweeps reach every endpoint', async () => {
-  const reached = new Set((await prepareReports(scene, '')).endpoints);
-  for (const { name } of TOOL_INDEX)
-    for (const endpoint of (await sweepAnswers(scene, name, () => [])).endpoints) reached.add(endpoint);
+test('the sweeps reach every endpoint', () => {
   const all = [...Object.keys(pve.endpoints), ...Object.keys(pbs.endpoints).map((path) => `pbs:${path}`)];
   expect(all.filter((endpoint) => !reached.has(endpoint)).sort()).toEqual(Object.keys(UNREACHED).sort());
 });

@@ -2,18 +2,18 @@
 import { describe, expect, test } from 'vitest';
 import { TOOL_INDEX } from '../../../src/server/tool-index.ts';
 import { simulated } from './scenes.ts';
-import { prepareReports, sampleOf, sweepAnswers } from './sweeps.ts';
+import { prepareAnswers, prepareReports, sampleOf } from './sweeps.ts';
 
 const scene = await simulated({ guests: 6, role: 'logs' });
 
 test.each(TOOL_INDEX.map(({ name }) => name))('%s keeps its answer, and that stays true', async (tool) => {
-  const { wrong, endpoints } = await sweepAnswers(
+  const { trials, endpoints } = await prepareAnswers(
     { ...scene, moreCalls: {}, calls: { [tool]: scene.calls[tool].slice(0, 2) } },
     tool,
     sampleOf(2),
   );
   expect(endpoints.size).toBeGreaterThan(0);
-  expect(wrong).toEqual([]);
+  for (const [name, faults] of trials) expect(await faults(), name).toEqual([]);
 });
 
 describe('the report', async () => {

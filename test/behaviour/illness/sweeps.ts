@@ -27,9 +27,12 @@ export function ask(scene: Scene, name: string, args: object, illness?: Illness)
   );
 }
 
-/** Sweeps each of a tool's calls that usually has an answer. Also returns the endpoints that those calls read. */
-export async function sweepAnswers(scene: Scene, tool: string, choose = EVERY_ONE) {
-  const wrong: string[] = [];
+/**
+ * Returns a trial for each illness of each of a tool's calls that usually has an answer, and the endpoints that those calls read.
+ * A trial is a name, and a function that lists what the answer then has wrong.
+ */
+export async function prepareAnswers(scene: Scene, tool: string, choose = EVERY_ONE) {
+  const trials: [string, () => Promise<readonly string[]>][] = [];
   const endpoints = new Set<string>();
   for (const args of new Set([...scene.calls[tool], ...(scene.moreCalls?.[tool] ?? [])])) {
     const usual = await ask(scene, tool, args);
@@ -37,12 +40,13 @@ export async function sweepAnswers(scene: Scene, tool: string, choose = EVERY_ON
     if (usual.result.isError || !isNeeded) continue;
     for (const { endpoint } of usual.answered) endpoints.add(endpoint);
     const call = `${tool} ${JSON.stringify(args)}`;
-    for (const illness of choose(illnessesFor(usual.answered, call), call)) {
-      const faults = judgeAnswer(tool, illness, usual, await ask(scene, tool, args, illness));
-      wrong.push(...faults.map((fault) => `${call} with ${nameOf(illness)}: ${fault}`));
-    }
+    for (const illness of choose(illnessesFor(usual.answered, call), call))
+      trials.push([
+        `${call} with ${nameOf(illness)}`,
+        async () => judgeAnswer(tool, illness, usual, await ask(scene, tool, args, illness)),
+      ]);
   }
-  return { wrong, endpoints };
+  return { trials, endpoints };
 }
 
 /** Returns the illnesses to try, and a function that lists one's false news. */
