@@ -144,7 +144,7 @@ describe('following cursors', () => {
       },
     );
     fc.assert(property, runs(20));
-  }, 60_000);
+  });
 
   it('neither skips nor repeats rows if the data changes between pages', () => {
     const output: OutputSpec = { things: { form: 'table', columns: { id: { kind: 'text' } } } };

@@ -22,7 +22,7 @@ beforeAll(async () => {
         asked.push({ tool, args, ...(await sessions.ask(role, tool, args)) });
     answers.set(role, asked);
   }
-}, 300_000);
+});
 afterAll(() => sessions.close());
 
 it.each(RECORDED_ROLES)('as %s every answer agrees with the raw data', (role) => {

@@ -188,7 +188,7 @@ test('a journal without lines is not read as "no logins"', async () => {
   expect(headlineOf((await h.call('review_access', { ...LOGINS, node: 'pve2' })).text)).toMatch(/^Can't say/);
 });
 
-test('a journal that is too long says how to read on, and the parts add up', { timeout: 120_000 }, async () => {
+test('a journal that is too long says how to read on, and the parts add up', async () => {
   const h = await open();
   // Seven visits share a second, so the first read ends within one.
   const visits = Array.from({ length: 3_100 }, (_, at) => guess(at, { ago: 60 + Math.floor(at / 7) }));

@@ -121,7 +121,7 @@ describe('search_inventory', () => {
     expect(seen.length).toBeGreaterThan(200);
     expect(seen).toEqual(tableOf(whole.text).map((r) => r['id']));
     await slow.close();
-  }, 60_000);
+  });
 
   test('each page advances by at least one guest, even if nothing could be read in time', async () => {
     const stuck = await openHarness();

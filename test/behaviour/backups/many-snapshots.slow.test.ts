@@ -32,7 +32,7 @@ function failLists(server, count) {
   server.get = (target, ...rest) => get(GROUP_LIST.test(target) && left-- > 0 ? `${target}&unknown=1` : target, ...rest);
 }
 
-describe('a slow server', { timeout: 120_000 }, () => {
+describe('a slow server', () => {
   const SLOW = { guests: 75, backupServer: { history: 20, snapshotMs: 25 } };
   const pagesOf = (h, args, options) => (cursor) =>
     h.call('check_backup_coverage', { ...args, cursor }, { ...WHOLE, budgetMs: 6_000, ...options });

@@ -24,14 +24,14 @@ async function pagesOf(tool: string, args: Record<string, unknown>) {
   return { pages, groups, damaged: last.id };
 }
 
-test('check_health finds the damage in the last group', { timeout: 120_000 }, async () => {
+test('check_health finds the damage in the last group', async () => {
   const { pages, damaged } = await pagesOf('check_health', { area: ['backups'] });
   const later = pages.slice(1).flatMap(({ findings }) => findings);
   expect(later).toContainEqual(expect.objectContaining({ id: 'PBS-V01', on: [`pbs bulk vm/${damaged}`] }));
   expect(pages.at(-1)?.cursor).toBeUndefined();
 });
 
-test('the coverage gives each guest once, with its snapshots read', { timeout: 120_000 }, async () => {
+test('the coverage gives each guest once, with its snapshots read', async () => {
   const { pages, groups } = await pagesOf('check_backup_coverage', {});
   const rows = pages.flatMap(({ guests }) => guests).filter(({ backup_storage }) => backup_storage === 'pbs-bulk');
   expect(pages.length).toBeGreaterThan(1);
@@ -39,7 +39,7 @@ test('the coverage gives each guest once, with its snapshots read', { timeout: 1
   expect(rows.filter(({ copy_verified }) => copy_verified === 'unseen')).toEqual([]);
 });
 
-test('a search for failed snapshots reaches the last group', { timeout: 120_000 }, async () => {
+test('a search for failed snapshots reaches the last group', async () => {
   const { pages, damaged } = await pagesOf('list_backup_snapshots', { state: 'failed' });
   expect(pages.flatMap(({ snapshots }) => snapshots)).toMatchObject([{ group: `vm/${damaged}` }]);
 });

@@ -87,7 +87,7 @@ test.each([203, 205])('the failing disk under guest %i is on its page, with the 
   expect(boxes.filter((box) => box.startsWith('Disk failing'))).toEqual([expect.stringContaining("through its disks' storage")]);
 });
 
-test('each guest has all its findings of the list on its page', { timeout: 120_000 }, async () => {
+test('each guest has all its findings of the list on its page', async () => {
   const findings = rows(await ask({ tool: 'check_health', args: {} }), 'details');
   const missing: string[] = [];
   for (const { vmid, status } of rows(await ask({ tool: 'list_guests', args: {} }), 'guests')) {

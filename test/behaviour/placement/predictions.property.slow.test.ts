@@ -63,7 +63,7 @@ function verdictIn(effect: string): string {
   return /can't tell/.test(effect) ? 'unknown' : /may fail|LOSING/.test(effect) ? 'risky' : 'yes';
 }
 
-test('no two tools disagree about the loss of a node', { timeout: 120_000 }, async () => {
+test('no two tools disagree about the loss of a node', async () => {
   const seen = new Set<unknown>();
   const property = fc.asyncProperty(cluster, async (given) => {
     const ask = async (tool: string, section: string, args: Row = {}) => {

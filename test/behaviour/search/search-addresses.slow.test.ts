@@ -204,5 +204,5 @@ describe('search_inventory for addresses', () => {
         .sort(),
     );
     await slow.close();
-  }, 90_000);
+  });
 });

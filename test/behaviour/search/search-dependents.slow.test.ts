@@ -199,5 +199,5 @@ describe('search_inventory depends_on', () => {
     );
     expect(new Set(seen.filter((s) => s.startsWith('guest')))).toEqual(new Set(users.map((g) => `guest ${g.vmid}`)));
     await large.close();
-  }, 90_000);
+  });
 });

@@ -35,7 +35,7 @@ function openedIn(requests: DemoBackupServer['requests']): readonly string[] {
   return requests.flatMap(({ target }) => /backup-id=(\d+)/.exec(target)?.[1] ?? []);
 }
 
-test('/ping still answers after ten overviews from ten processes', { timeout: 240_000 }, async () => {
+test('/ping still answers after ten overviews from ten processes', async () => {
   const { server, env } = await start();
   Object.assign(server.world.datastores.find(({ name }) => name === 'second') ?? {}, { trouble: 'hangs' });
   for (let run = 0; run < 10; run += 1) {
@@ -50,7 +50,7 @@ test('/ping still answers after ten overviews from ten processes', { timeout: 24
 // These run in-process, because the program's time for a call is fixed, and on a busy machine it leaves some groups unread.
 const UNHURRIED = { budgetMs: 600_000 };
 
-test('of 500 groups with 20,000 snapshots, the overview reads a sample', { timeout: 240_000 }, async () => {
+test('of 500 groups with 20,000 snapshots, the overview reads a sample', async () => {
   const h = await openHarness({ guests: 563, backupServer: { history: 40 } });
   onTestFinished(() => h.close());
   const server = h.backupServer();
@@ -71,7 +71,7 @@ test('of 500 groups with 20,000 snapshots, the overview reads a sample', { timeo
   expect(openedIn(server.requests)).toContain(damaged.id);
 });
 
-test('of 500 groups with 20,000 snapshots, check_health reads all', { timeout: 240_000 }, async () => {
+test('of 500 groups with 20,000 snapshots, check_health reads all', async () => {
   const h = await openHarness({ guests: 563, backupServer: { history: 40 } });
   onTestFinished(() => h.close());
   await h.call('check_health', {}, UNHURRIED);

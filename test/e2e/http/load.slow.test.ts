@@ -21,4 +21,4 @@ it('many concurrent callers all get correct answers', async () => {
   // Thanks to deduplication and short-lived caching, a tool call makes less than one API request on average.
   const perCall = Number(/([\d.]+) per call/.exec(said)?.[1]);
   expect(perCall, said).toBeLessThan(1);
-}, 90_000);
+});

@@ -31,5 +31,5 @@ describe.runIf(existsSync(cli))('the MCPB bundle', () => {
     } finally {
       await rm(folder, { recursive: true, force: true });
     }
-  }, 60_000);
+  });
 });

@@ -27,7 +27,7 @@ const installLines = ['SETUP.md', 'docs/service.md', 'docs/upgrade.md'].flatMap(
   return [...new Set(lines)];
 });
 
-describe.skipIf(process.platform === 'win32').each(installLines)('%s', { timeout: 120_000 }, (line) => {
+describe.skipIf(process.platform === 'win32').each(installLines)('%s', (line) => {
   it('installs a command that follows an upgrade of the clone', () => {
     const clone = createClone();
     clone.build('1');

@@ -52,7 +52,7 @@ beforeAll(async () => {
   };
   const install = /^npm install --global .*$/m.exec(readFileSync('SETUP.md', 'utf8'))?.[0];
   await bash(`${install} --offline --no-audit --no-fund`, process.cwd());
-}, 120_000);
+});
 afterAll(async () => {
   await demo?.close();
   await rm(home, { recursive: true, force: true });
@@ -180,7 +180,7 @@ describe.runIf(hasTerminal)('every command block', () => {
     },
   );
 
-  it("opens the README's view", { timeout: 120_000 }, async () => {
+  it("opens the README's view", async () => {
     expect(readFileSync('README.md', 'utf8')).toContain(`\`${IN_CLONE} view\``);
     await openView(`${IN_CLONE} view`);
   });

@@ -16,7 +16,7 @@ it('finds the examples', () => {
   expect(examples.length).toBeGreaterThan(10);
 });
 
-it.each(examples)('%s', { timeout: 120_000 }, async (example) => {
+it.each(examples)('%s', async (example) => {
   const { stdout } = await run('bash', ['--norc', '-euo', 'pipefail', '-c', `${ON_DEMO}\n${example}`], { env });
   expect(stdout.trim()).not.toBe('');
   // jq prints null for a key that the answer doesn't have.
