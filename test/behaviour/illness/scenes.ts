@@ -51,7 +51,7 @@ export async function simulated(options: HarnessOptions = {}): Promise<Scene> {
   const { runtime, demo, backupServer, close } = await openHarness({ frozenClock: true, backupServer: {}, ...options });
   await close();
   const examples = examplesFor(demo.world);
-  const wait = { signal: new AbortController().signal, timeoutMs: 60_000 };
+  const wait = () => ({ signal: new AbortController().signal, timeoutMs: 60_000 });
   return standingStill({
     settings: runtime.settings,
     now: demo.now(),
@@ -64,7 +64,7 @@ export async function simulated(options: HarnessOptions = {}): Promise<Scene> {
       list_backup_server_tasks: [{}, { upid: backupServer().world.tasks[0].upid }],
     }),
     get: (isBackupServer, url, authorization) =>
-      inProcess(isBackupServer ? backupServer() : demo)().get(url, authorization, wait),
+      inProcess(isBackupServer ? backupServer() : demo)().get(url, authorization, wait()),
   });
 }
 
