@@ -62,7 +62,8 @@ function whyMissingOrLate(coverage: GuestCoverage): string | undefined {
   // If the newest backup is damaged, give that as the reason, rather than an issue that all the backups share.
   const isNewestDamaged = allBackups[0] !== usableCopies[0];
   const issues = isNewestDamaged ? coverage.flaws : listCoverageIssues(coverage);
-  const issue = issues.find((each) => each !== lastFailureText(coverage));
+  const failure = lastFailureText(coverage);
+  const issue = issues.find((each) => each !== failure);
   if (issue !== undefined) return issue;
   // A template never changes, so its backup can't be too old.
   if (targets === undefined || (coverage.guest.template && coverage.age !== undefined)) return undefined;
