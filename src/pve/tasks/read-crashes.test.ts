@@ -23,13 +23,20 @@ test.each([
   expect(crashesIn(history(types), NOW).map((time) => (NOW - time) / DAY)).toEqual(days);
 });
 
-test('a boot keeps its time while the uptime lags by some seconds', () => {
-  const tasks = history(['startall', 'aptupdate']);
-  expect([-1, 4, 9].map((lag) => crashesIn(tasks, NOW + lag))).toEqual([[NOW], [NOW], [NOW]]);
+/** A task that began so many seconds after the last boot, by a clock that was wrong by `offset`. */
+const afterBoot = (type, seconds, offset = 0) =>
+  task(type, { start: NOW + seconds + offset, upid: `UPID:n1:1:${(seconds * 100).toString(16)}` });
+
+test.each([-1, 4, 9, 30])('the boots keep their times while the uptime is off by %i s', (lag) => {
+  const tasks = [afterBoot('vzdump', 900, 20), ...history(['startall', 'aptupdate', 'startall', 'aptupdate'])];
+  expect(crashesIn(tasks, NOW + lag)).toEqual([NOW, NOW - 2 * DAY]);
 });
 
-test("the uptime dates a boot if the task's id is far off", () => {
-  const [, ...older] = history(['startall', 'aptupdate']);
-  const startAll = task('startall', { start: NOW + 30, upid: `UPID:n1:1:${(DAY * 100).toString(16)}` });
-  expect(crashesIn([startAll, ...older], NOW)).toEqual([NOW]);
+test.each([-90, 90])("the uptime dates a boot if the task's id is off by %i s", (offset) => {
+  expect(crashesIn([afterBoot('startall', 200, offset), task('aptupdate', { start: NOW - DAY })], NOW)).toEqual([NOW]);
+});
+
+test('a reboot is no crash, although the clock was behind at first', () => {
+  const before = [task('stopall', { start: NOW - 20 }), task('aptupdate', { start: NOW - DAY })];
+  expect(crashesIn([afterBoot('startall', 35, -25), ...before], NOW + 3)).toEqual([]);
 });
