@@ -15,6 +15,7 @@ test('a warning that comes and goes costs four messages, or five if its job fail
 
 // None of the first fifth has such a morning.
 test('an alarm that missing data puts in doubt for days is still announced', () => playMornings(3, 1, '7'));
+test("a job's storage that is away for longer than usual is announced while a node is off", () => playMornings(3, 1, '6'));
 
 test('every lasting alarm is announced once, and ends with a word, through twelve random mornings', () => playMornings(1, 1));
 
