@@ -60,13 +60,13 @@ export function formerMaxAge(guest: Guest, usableCopies: readonly BackupCopy[], 
     const times = copies.flatMap(({ time }) => time ?? []);
     // A job that names no storage may have written to this one.
     const storageJobs = jobs.filter((job) => job.storage === undefined || job.storage === storage);
-    return (times[0] ?? 0) + maxAgeOnStorage(guest, times, storageJobs);
+    return (times[0] ?? 0) + maxAgeOnStorage(guest, times, storageJobs, copies[0]?.source === 'log');
   });
   return Math.max(...deadlines) - newest;
 }
 
 /** Tries three clues to the former schedule, the most telling first. */
-function maxAgeOnStorage(guest: Guest, times: readonly number[], storageJobs: readonly BackupJob[]): number {
+function maxAgeOnStorage(guest: Guest, times: readonly number[], storageJobs: readonly BackupJob[], isByLogs: boolean): number {
   // A disabled job explains the backups. Its schedule is known rather than guessed, so its limit can exceed eight days.
   const pauses = listPauses(dropThinnedBackups(times));
   const explainingJobs = findDisabledJobs(storageJobs, [guest]).filter((job) => fitsMostPauses(job, pauses));
@@ -82,7 +82,7 @@ function maxAgeOnStorage(guest: Guest, times: readonly number[], storageJobs: re
   if (limitByRhythm !== undefined) return clampGuess(limitByRhythm);
 
   // There are too few backups for that, so guess which job made them.
-  const suspectedJobs = guessFormerJobs(guest, times, storageJobs);
+  const suspectedJobs = guessFormerJobs(guest, times, storageJobs, isByLogs);
   return suspectedJobs.length > 0 ? clampGuess(strictestLimitOf(suspectedJobs)) : MAX_GUESSED_AGE;
 }
 
@@ -126,11 +126,17 @@ function dropThinnedBackups(times: readonly number[]): readonly number[] {
 }
 
 /** Returns the jobs that may have made these few backups. */
-function guessFormerJobs(guest: Guest, times: readonly number[], storageJobs: readonly BackupJob[]): readonly BackupJob[] {
+function guessFormerJobs(
+  guest: Guest,
+  times: readonly number[],
+  storageJobs: readonly BackupJob[],
+  isByLogs: boolean,
+): readonly BackupJob[] {
   const [lastPause] = listPauses(times);
   // If the last two backups lie a week apart, a nightly job is ruled out.
   const possibleJobs = storageJobs.filter((job) => lastPause === undefined || lastPause <= allowedAge(job));
-  const jobsNamingGuest = possibleJobs.filter((job) => namesGuest(job, guest));
+  // Logs are only sampled, so others may lie between those two. That can't outweigh a job that names the guest.
+  const jobsNamingGuest = (isByLogs ? storageJobs : possibleJobs).filter((job) => namesGuest(job, guest));
   if (jobsNamingGuest.length > 0) return jobsNamingGuest;
   // The guest may have been taken out of any of the jobs, unless its backups look as if they were made by hand.
   const looksScheduled = lastPause !== undefined && lastPause >= MIN_SCHEDULED_PAUSE;

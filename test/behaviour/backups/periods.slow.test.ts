@@ -6,6 +6,9 @@ import { iso, PeriodWorld, playPeriods } from './periods.ts';
 
 test("a period's figures are those of the backups that were made", () => playPeriods(1, storyCount(200)));
 
+test("an old log that was read for other guests doesn't change the limit of a guest in a disabled job", () =>
+  playPeriods(1, 1, '181'));
+
 test('each of several clusters gets its rows, longest gap first', async () => {
   const demos = await openTwoDemos({ frozenClock: true });
   const { structured } = await demos.ask(

@@ -118,8 +118,9 @@ const event = fc.tuple(fc.constantFrom(...Object.keys(EVENTS)), fc.nat(9), fc.na
 const weeks = fc.array(fc.array(event, { maxLength: 2 }), { minLength: 12, maxLength: 20 });
 const question = fc.record({ start: fc.nat(10 * 24), hours: fc.integer({ min: 1, max: 20 * 24 }), number: fc.nat(999) });
 
-export function playPeriods(seed, numRuns) {
-  return fc.assert(fc.asyncProperty(weeks, question, play), { seed, numRuns, endOnFailure: true, unbiased: true });
+/** @param path where to begin among the stories of this seed, as a failure prints it */
+export function playPeriods(seed, numRuns, path = '') {
+  return fc.assert(fc.asyncProperty(weeks, question, play), { seed, numRuns, path, endOnFailure: true, unbiased: true });
 }
 
 async function play(days, { start, hours, number }) {
