@@ -70,7 +70,7 @@ test('connecting can use the full request timeout, unless there is another entry
   ]);
   expect(only).toMatchObject({ kind: 'unreachable', message: expect.stringContaining('no connection within 6 s') });
   expect(several.message.match(/no connection within 4 s/g)).toHaveLength(2);
-}, 15_000);
+});
 
 describe('an unreachable entry node', () => {
   test('is abandoned after one request timeout, and the next call fails without connecting', async () => {
