@@ -135,8 +135,9 @@ function guessFormerJobs(
   const [lastPause] = listPauses(times);
   // If the last two backups lie a week apart, a nightly job is ruled out.
   const possibleJobs = storageJobs.filter((job) => lastPause === undefined || lastPause <= allowedAge(job));
-  // Logs are only sampled, so others may lie between those two. That can't outweigh a job that names the guest.
-  const jobsNamingGuest = (isByLogs ? storageJobs : possibleJobs).filter((job) => namesGuest(job, guest));
+  // Older logs are only sampled, so a pause of over eight days can't rule out a job that names the guest.
+  const mayHaveSkipped = isByLogs && (lastPause ?? 0) > MAX_GUESSED_AGE;
+  const jobsNamingGuest = (mayHaveSkipped ? storageJobs : possibleJobs).filter((job) => namesGuest(job, guest));
   if (jobsNamingGuest.length > 0) return jobsNamingGuest;
   // The guest may have been taken out of any of the jobs, unless its backups look as if they were made by hand.
   const looksScheduled = lastPause !== undefined && lastPause >= MIN_SCHEDULED_PAUSE;

@@ -43,3 +43,16 @@ test('the suggested calls read the logs that are beyond the budget', async () =>
   }
   expect(parts).toMatchObject([{ runs: 120, longest_gap_s: HOUR }, { runs: 600 }]);
 });
+
+test("a weekly script's second run in the logs rules out the disabled nightly job", async () => {
+  const world = new PeriodWorld();
+  world.addJob('rest', world.pbs, { exclude: [100, 101] });
+  world.addJob('old', world.nas, { vmids: [100, 101], enabled: false });
+  world.nights(7);
+  for (const nights of [7, 3]) {
+    world.run('n1', [world.guest(100), world.guest(101)], { storage: world.nas, keep: 2 }, '100 101 --mode snapshot', {});
+    world.nights(nights);
+  }
+  const [row] = (await world.ask('check_backup_coverage', { vmid: 100, fields: ['max_age', 'today'] })).guests;
+  expect(row).toEqual({ today: 'fresh' });
+});
