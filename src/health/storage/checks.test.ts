@@ -170,6 +170,16 @@ test.each<[string, string, GivenFacts, string]>([
 });
 
 test.each([
+  ['a job writes to it', {}, true],
+  ['it is in no job', { jobs: [] }, false],
+  ["its first node's history wasn't read", { storages: [{ ...usb[0], nodes: ['n0', 'n1'] }] }, false],
+])("S01: whether a storage's unusual absence is certain if %s", (_, given, holdsWithoutOptionalData) => {
+  expect(findingsOf('S01', { ...worked, ...oftenAway(false), ...given })).toMatchObject([
+    { severity: 'warning', holdsWithoutOptionalData },
+  ]);
+});
+
+test.each([
   [4, 90, true],
   [85, 90, false],
   [4, 10, false],
