@@ -27,7 +27,7 @@ test.each([
 const afterBoot = (type, seconds, offset = 0) =>
   task(type, { start: NOW + seconds + offset, upid: `UPID:n1:1:${(seconds * 100).toString(16)}` });
 
-test.each([-1, 4, 9, 30])('the boots keep their times while the uptime is off by %i s', (lag) => {
+test.each([-1, 4.4, 9, 30])('the boots keep their times while the uptime is off by %f s', (lag) => {
   const tasks = [afterBoot('vzdump', 900, 20), ...history(['startall', 'aptupdate', 'startall', 'aptupdate'])];
   expect(crashesIn(tasks, NOW + lag)).toEqual([NOW, NOW - 2 * DAY]);
 });
