@@ -135,7 +135,8 @@ function guessFormerJobs(
   const [lastPause] = listPauses(times);
   // If the last two backups lie a week apart, a nightly job is ruled out.
   const possibleJobs = storageJobs.filter((job) => lastPause === undefined || lastPause <= allowedAge(job));
-  // Older logs are only sampled, so a pause of over eight days can't rule out a job that names the guest.
+  // Logs are only sampled. A pause of up to eight days may be a weekly script's, but a longer one more likely hides unread logs.
+  // Limit: a fortnightly script is then held to the schedule of a job that names the guest, as if only one log had been read.
   const mayHaveSkipped = isByLogs && (lastPause ?? 0) > MAX_GUESSED_AGE;
   const jobsNamingGuest = (mayHaveSkipped ? storageJobs : possibleJobs).filter((job) => namesGuest(job, guest));
   if (jobsNamingGuest.length > 0) return jobsNamingGuest;
