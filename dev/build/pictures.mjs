@@ -1,9 +1,9 @@
 // Takes the README's screenshots of the demo cluster: npm run pictures. Needs Chromium; set CHROMIUM if it isn't found.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, statSync } from 'node:fs';
+import { mkdirSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { chromium } from 'playwright-core';
+import { launch, newPage } from '../test/offline-browser.mjs';
 
 const root = new URL('../..', import.meta.url);
 const PICTURES = [
@@ -12,16 +12,14 @@ const PICTURES = [
   { name: 'backups', route: 'backups', colorScheme: 'dark', height: 669 },
 ];
 
-const paths = ['chromium-headless-shell', 'chromium', 'google-chrome'].map((name) => `/usr/bin/${name}`);
-const executablePath = process.env.CHROMIUM ?? paths.find(existsSync);
 const program = fileURLToPath(new URL('dist/mcp-proxmox.mjs', root));
-const browser = await chromium.launch({ executablePath, args: process.getuid?.() === 0 ? ['--no-sandbox'] : [] });
+const browser = await launch();
 const view = spawn(process.execPath, [program, 'view', '--demo', '--no-open'], { stdio: ['ignore', 'pipe', 'inherit'] });
 try {
   const [address] = await once(view.stdout, 'data');
   mkdirSync(new URL('docs/images', root), { recursive: true });
   for (const { name, route, colorScheme, height, click } of PICTURES) {
-    const page = await browser.newPage({ viewport: { width: 1280, height }, colorScheme });
+    const page = await newPage(browser, { viewport: { width: 1280, height }, colorScheme });
     await page.goto(`${String(address).trim()}#${route}`);
     // System fonts differ from machine to machine, so the screenshots use Inter if it is installed.
     await page.evaluate(() => document.documentElement.style.setProperty('--font-sans', 'Inter, system-ui, sans-serif'));

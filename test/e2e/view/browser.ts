@@ -1,19 +1,11 @@
-import { existsSync } from 'node:fs';
 import axe from 'axe-core';
-import { type Browser, type BrowserContextOptions, chromium, type Frame, type Page } from 'playwright-core';
+import type { Browser, BrowserContextOptions, Frame, Page } from 'playwright-core';
+import { launch, newPage } from '../../../dev/test/offline-browser.mjs';
 
-const PROGRAMS = ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome'];
+export { launch, newPage };
 
 /** A generous timeout, because a browser can be slow on a busy machine. */
 export const PATIENCE_MS = 120_000;
-
-export function launch(): Promise<Browser> {
-  const executablePath = process.env['CHROMIUM'] ?? PROGRAMS.map((name) => `/usr/bin/${name}`).find(existsSync);
-  if (executablePath === undefined)
-    throw new Error('There is no Chromium. Install it (apt-get install chromium-headless-shell) or set CHROMIUM to its path.');
-  // In containers the tests run as root, and Chromium's sandbox won't start as root.
-  return chromium.launch({ executablePath, args: process.getuid?.() === 0 ? ['--no-sandbox'] : [] });
-}
 
 export interface Opened {
   readonly page: Page;
@@ -23,7 +15,7 @@ export interface Opened {
 
 /** Opens a URL and waits until all answers have been drawn. */
 export async function open(browser: Browser, url: string, options: BrowserContextOptions = {}): Promise<Opened> {
-  const page = await browser.newPage({ viewport: { width: 1200, height: 900 }, ...options });
+  const page = await newPage(browser, { viewport: { width: 1200, height: 900 }, ...options });
   page.setDefaultTimeout(PATIENCE_MS / 2);
   const faults: string[] = [];
   page.on('pageerror', (error) => faults.push(String(error)));

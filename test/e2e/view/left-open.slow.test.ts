@@ -2,7 +2,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { serveView } from '../../../src/server/serve-view.ts';
 import { openHarness } from '../../support/harness.ts';
-import { barriers, launch, overflows, PATIENCE_MS } from './browser.ts';
+import { barriers, launch, newPage, overflows, PATIENCE_MS } from './browser.ts';
 
 describe('a page that is left open', { timeout: PATIENCE_MS }, () => {
   let browser: Browser;
@@ -20,7 +20,7 @@ describe('a page that is left open', { timeout: PATIENCE_MS }, () => {
   async function openOverview() {
     const harness = await openHarness({ guests: 6 });
     const view = await serveView(harness.runtime, 0);
-    const page = await browser.newPage();
+    const page = await newPage(browser);
     onTestFinished(() => page.close().then(view.close).then(harness.close));
     const asked: string[] = [];
     page.on('request', (request) => request.method() === 'POST' && asked.push(request.postDataJSON().tool));

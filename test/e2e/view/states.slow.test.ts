@@ -4,7 +4,7 @@ import { healthChecks } from '../../../src/health/all-checks.ts';
 import { serveView } from '../../../src/server/serve-view.ts';
 import { worldOf } from '../../support/demo-world.ts';
 import { type Harness, type HarnessOptions, openHarness } from '../../support/harness.ts';
-import { barriers, launch, type Opened, open, PATIENCE_MS } from './browser.ts';
+import { barriers, launch, newPage, type Opened, open, PATIENCE_MS } from './browser.ts';
 
 describe('view states', { timeout: PATIENCE_MS }, () => {
   let browser: Browser;
@@ -81,14 +81,14 @@ describe('view states', { timeout: PATIENCE_MS }, () => {
   test('loading: answers are shown as they arrive, and pending sections are hatched', async () => {
     const harness = await openHarness();
     const view = await serveView(harness.runtime, 0);
-    const page = await browser.newPage();
+    const page = await newPage(browser);
     let release = (): void => undefined;
     const held = new Promise<void>((resolve) => {
       release = resolve;
     });
     await page.route('**/call', async (route) => {
       if (route.request().postData()?.includes('check_capacity') === true) await held;
-      await route.continue();
+      await route.fallback();
     });
     await page.goto(view.url);
     await page.waitForSelector('h1:has-text("pve3 is offline")');
@@ -140,14 +140,13 @@ describe('view states', { timeout: PATIENCE_MS }, () => {
   test('5,000 guests on 32 nodes: logs how long it takes', { timeout: 3 * PATIENCE_MS }, async () => {
     const harness = await openHarness({ nodes: 32, guests: 5_000, role: 'full' });
     const view = await serveView(harness.runtime, 0);
-    const context = await browser.newContext();
-    context.setDefaultTimeout(PATIENCE_MS);
-    await context.addInitScript(`
-      globalThis.longTasks = [];
-      new PerformanceObserver((list) => longTasks.push(...list.getEntries().map(({ duration }) => Math.round(duration)))).observe({ type: 'longtask', buffered: true });
-    `);
     for (const route of ['', 'backups', 'guests']) {
-      const page = await context.newPage();
+      const page = await newPage(browser);
+      page.setDefaultTimeout(PATIENCE_MS);
+      await page.addInitScript(`
+        globalThis.longTasks = [];
+        new PerformanceObserver((list) => longTasks.push(...list.getEntries().map(({ duration }) => Math.round(duration)))).observe({ type: 'longtask', buffered: true });
+      `);
       const started = performance.now();
       await page.goto(`${view.url}#${route}`);
       await page.waitForSelector('h1');
@@ -161,7 +160,6 @@ describe('view states', { timeout: PATIENCE_MS }, () => {
       expect(await page.textContent('main')).toMatch(/of \d,\d{3} guests/);
       await page.close();
     }
-    await context.close();
     await view.close();
     await harness.close();
   });
