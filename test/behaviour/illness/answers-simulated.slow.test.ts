@@ -1,9 +1,9 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { pbs } from '../../../src/pbs/api/product.ts';
 import { pve } from '../../../src/pve/api/product.ts';
 import { TOOL_INDEX } from '../../../src/server/tool-index.ts';
-import { simulated } from './scenes.ts';
-import { prepareAnswers, prepareReports } from './sweeps.ts';
+import { describeSweep } from './describe-sweep.ts';
+import { SWEEPS } from './plan.ts';
 
 /** The endpoints that no call reads on this cluster, and why. */
 const UNREACHED = {
@@ -15,18 +15,16 @@ const UNREACHED = {
   'pbs:/ping': 'read only when a request hangs',
 };
 
-const scene = await simulated({ role: 'full', release: '9.3' });
+describeSweep('answers on the simulator', (trials) => {
+  test('every tool has trials', () => {
+    const untried = TOOL_INDEX.filter(({ name }) => !trials.some((trial) => trial.name.startsWith(`${name} `)));
+    expect(untried.map(({ name }) => name)).toEqual([]);
+  });
 
-const reached = new Set((await prepareReports(scene, '')).endpoints);
-
-describe.each(TOOL_INDEX.map(({ name }) => name))('%s keeps its answer, and that stays true', async (tool) => {
-  const { trials, endpoints } = await prepareAnswers(scene, tool);
-  for (const endpoint of endpoints) reached.add(endpoint);
-  test('it reads an endpoint', () => expect(endpoints.size).toBeGreaterThan(0));
-  test.each(trials)('%s', async (_, faults) => expect(await faults()).toEqual([]));
-});
-
-test('the sweeps reach every endpoint', () => {
-  const all = [...Object.keys(pve.endpoints), ...Object.keys(pbs.endpoints).map((path) => `pbs:${path}`)];
-  expect(all.filter((endpoint) => !reached.has(endpoint)).sort()).toEqual(Object.keys(UNREACHED).sort());
+  test('with the report, the chosen trials make every endpoint fail', async () => {
+    const chosen = [...trials, ...(await SWEEPS['reports on the simulator']())].filter(({ isChosen }) => isChosen);
+    const reached = new Set(chosen.map(({ illness }) => illness.endpoint));
+    const all = [...Object.keys(pve.endpoints), ...Object.keys(pbs.endpoints).map((path) => `pbs:${path}`)];
+    expect(all.filter((endpoint) => !reached.has(endpoint)).sort()).toEqual(Object.keys(UNREACHED).sort());
+  });
 });

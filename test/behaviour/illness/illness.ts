@@ -90,6 +90,8 @@ export interface Outcome<T> {
   readonly result: T;
   /** The requests that got their usual response, each once, in order. */
   readonly answered: readonly Request[];
+  /** How long the work took on the simulated clock. */
+  readonly seconds: number;
 }
 
 /** Does the work with new sessions, and on a simulated clock of its own. */
@@ -144,7 +146,7 @@ export async function during<T>(
   });
   const runtime = createRuntime(settings, clock, ({ help }) => senderTo(help.prefix === 'PBS'));
   const result = await clock.run(work(runtime).finally(runtime.close));
-  return { result, answered: [...answered.values()] };
+  return { result, answered: [...answered.values()], seconds: (clock.now() - scene.now) / 1000 };
 }
 
 /** The cluster stands still, but its clocks, uptimes and heartbeats must go on. */
@@ -183,8 +185,11 @@ export function illnessesFor(asked: readonly Request[], seed: string): readonly 
   ];
 }
 
-export function nameOf(illness: Illness): string {
-  return JSON.stringify(illness);
+/** Returns a name such as `node pve1 hangs` or `deadline 12`. An endpoint fails in only one way, so its path is enough. */
+export function nameOf({ kind, endpoint, node, storage, after, ms }: Illness): string {
+  if (kind === 'deadline') return `deadline ${after}`;
+  if (kind === 'is slow') return `requests take ${ms} ms`;
+  return endpoint ?? (node === undefined ? `storage ${storage} ${kind}` : `node ${node} ${kind}`);
 }
 
 /** The checks that report a failed read itself. */

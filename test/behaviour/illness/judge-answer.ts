@@ -1,7 +1,10 @@
 /** Compares the answer that a call got during an illness with its usual one. */
 import { CHECK } from '../../../src/findings/check-ids.ts';
 import type { ToolOutcome } from '../../../src/toolkit/run-tool.ts';
+import { checkOf, haveSameGaps, sectionsOf } from './answer-data.ts';
 import { hits, type Illness, isAboutFailure, type Outcome, type Request } from './illness.ts';
+import { falseRows, pairRows } from './judge-rows.ts';
+import { falseClaims } from './judge-words.ts';
 
 /**
  * What each tool is about, besides the inventory. It may fail if it got no response to one of these. A list that Proxmox filters
@@ -47,30 +50,28 @@ const ASKS_EACH_NODE = ['get_ceph_status', 'list_ceph_osds'];
 
 /** The columns that hold a verdict, whichever tool has them. */
 const VERDICT =
-  /\.(?:state|status|backup_state|last_result|action|safe|ready|fits|all_clear|can_write|sees|verdict|live|offline|recovery|quorum|health|gc|result)$/;
+  /^(?:state|status|backup_state|can_restore|last_result|action|safe|ready|fits|all_clear|can_write|sees|verdict|live|offline|recovery|quorum|health|gc|result)$/;
 /** The values that a verdict may take in place of its usual one. */
 const CANT_TELL = /^(?:unknown|can't tell|hidden|unreachable|unread|unseen|unconfirmed|not checked)/;
-const TO_FAVOURABLE = / to (?:covered|ok|yes|true|fits|healthy|allowed|migrate live)$/;
+const TO_FAVOURABLE = /(?: to (?:covered|ok|yes|true|fits|healthy|allowed|migrate live)|from (?:no|unknown) to partly)$/;
 /** The keys for scripts that say "yes", or else "no or can't tell". */
-const NEEDS_EVIDENCE = /\.(?:ready|all_clear)$/;
-/** Whether a verdict that has changed is still true, by the usual answer's cells for its row. */
+const NEEDS_EVIDENCE = /^(?:ready|all_clear)$/;
+/** Whether a verdict that has changed is still true, by the usual row. */
 const STILL_TRUE = {
   // Proxmox lists a storage as available although the checks find that its writes fail. Like any finding, that can be missed.
-  available: (cell) => ['impaired', 'unwritable'].includes(cell('state')),
+  available: ({ state }) => ['impaired', 'unwritable'].includes(state),
   // A guest's state is the worst that is known of it.
-  incomplete: (cell) => cell('state') === 'doubtful' || cell('backup_state') === 'doubtful',
+  incomplete: (row) => row.state === 'doubtful' || row.backup_state === 'doubtful',
   // A node that is off doesn't say which of its guests are templates.
-  covered: (cell) => cell('state') === 'template' || cell('backup_state') === 'template',
-  stale: (cell) => cell('state') === 'no-job',
+  covered: (row) => row.state === 'template' || row.backup_state === 'template',
+  stale: ({ state }) => state === 'no-job',
   // Its job has left no recent backup either way. The row says that there may be one on the storage that wasn't read.
-  'no-usable-backup-found': (cell) => cell('state') === 'stale' || cell('backup_state') === 'stale',
+  'no-usable-backup-found': (row) => row.state === 'stale' || row.backup_state === 'stale',
 };
 /** What a backup server's datastore and its jobs are called if the datastore answers with an error. */
 const OF_FAILED_DATASTORE = ['error', 'cannot-start'];
 const RANKS = ['info', 'warning', 'critical'];
 
-/** What an answer says about its own gaps. */
-const ABOUT_GAPS = ['unexpected_gaps', 'coverage', 'coverage_why', 'problems', 'hidden', 'incomplete_checks'];
 const NAMES_GAP =
   /couldn't (?:read|check|be)|can't (?:tell|see|be confirmed)|could be (?:read|checked)|incomplete|limited view|ran out/i;
 const NAMES_OUTAGE = /offline|respond|reach|out of date|quorum|unknown|unanswered|(?:n't| not) (?:be )?read/i;
@@ -78,16 +79,14 @@ const NAMES_OUTAGE = /offline|respond|reach|out of date|quorum|unknown|unanswere
 type Call = Outcome<ToolOutcome>;
 
 /** Returns each cell of an answer, by names such as `guests[100 pve1].state`. A finding has one cell for each of its objects. */
-function cellsOf({ summary, notes, next, redacted, ...sections }): ReadonlyMap<string, unknown> {
+function cellsOf(answer): ReadonlyMap<string, unknown> {
   const cells = new Map();
-  for (const [name, section] of Object.entries(sections)) {
-    if (ABOUT_GAPS.includes(name) || typeof section !== 'object') continue;
-    const rows = Array.isArray(section) ? section : [section];
-    const names = rows.map((row) => (row === section ? name : `${name}[${Object.values(row)[0]} ${row.node ?? ''}]`));
+  for (const [name, rows] of sectionsOf(answer)) {
+    const names = rows.map((row) => (row === answer[name] ? name : `${name}[${Object.values(row)[0]} ${row.node ?? ''}]`));
     rows.forEach((row, index) => {
-      const isFinding = /^P(?:VE|BS)-/.test(row.id) && row.severity !== undefined;
       const isUnique = names.indexOf(names[index]) === names.lastIndexOf(names[index]);
-      if (isFinding) for (const on of [row.on ?? ''].flat()) addFinding(cells, `${name}[${row.id} ${on.split(' ')[0]}]`, on, row);
+      const id = checkOf(row);
+      if (id) for (const on of [row.on ?? ''].flat()) addFinding(cells, `${name}[${id} ${on.split(' ')[0]}]`, on, { ...row, id });
       else if (isUnique) for (const [column, value] of Object.entries(row)) cells.set(`${names[index]}.${column}`, value);
     });
   }
@@ -123,22 +122,28 @@ function isLost(tool: string, illness: Illness, usual: Call, ill: Call): boolean
   });
 }
 
-function falseVerdicts(illness: Illness, usual, ill): readonly string[] {
-  return [...ill].flatMap(([name, value]) => {
-    const before = usual.get(name);
-    if (value?.rank !== undefined) {
-      const isRaised = value.rank > (before?.rank ?? 0);
-      const isExplained = value.isInDoubt || [value.id, ...value.causes].some((id) => isAboutFailure(id, illness));
-      const wasFolded = before === undefined && [...usual.values()].some((other) => String(other?.related).includes(value.on));
-      return isRaised && !isExplained && !wasFolded ? `${name} becomes ${RANKS[value.rank]}` : [];
-    }
-    if (!VERDICT.test(name) || before === undefined || CANT_TELL.test(value)) return [];
-    if (NEEDS_EVIDENCE.test(name) && value === false) return [];
-    if (STILL_TRUE[value]?.((column) => usual.get(name.replace(/\w+$/, column)))) return [];
-    if (OF_FAILED_DATASTORE.includes(value) && isAboutFailure(CHECK.datastoreUnusable, illness)) return [];
-    const [was, is] = [before, value].map((verdict) => String(verdict).split(/[,:;]/)[0]);
-    return was === is ? [] : `${name} changes from ${was} to ${is}`;
+function raisedFindings(illness: Illness, usualCells, cells): readonly string[] {
+  return [...cells].flatMap(([name, value]) => {
+    if (value?.rank === undefined) return [];
+    const before = usualCells.get(name);
+    const isRaised = value.rank > (before?.rank ?? 0);
+    const isExplained = value.isInDoubt || [value.id, ...value.causes].some((id) => isAboutFailure(id, illness));
+    const wasFolded = before === undefined && [...usualCells.values()].some((other) => String(other?.related).includes(value.on));
+    return isRaised && !isExplained && !wasFolded ? `${name} becomes ${RANKS[value.rank]}` : [];
   });
+}
+
+function falseVerdicts(illness: Illness, usualAnswer, answer): readonly string[] {
+  return pairRows(usualAnswer, answer).flatMap(({ name, usual = {}, row }) =>
+    Object.entries(row).flatMap(([column, value]) => {
+      if (!VERDICT.test(column) || usual[column] === undefined || CANT_TELL.test(value)) return [];
+      if (NEEDS_EVIDENCE.test(column) && value === false) return [];
+      if (STILL_TRUE[value]?.(usual)) return [];
+      if (OF_FAILED_DATASTORE.includes(value) && isAboutFailure(CHECK.datastoreUnusable, illness)) return [];
+      const [was, is] = [usual[column], value].map((verdict) => String(verdict).split(/[,:;]/)[0]);
+      return was === is ? [] : `${name}.${column} changes from ${was} to ${is}`;
+    }),
+  );
 }
 
 /** Lists the cells that have changed or gone. Figures move with the time, and a finding's evidence can do without a detail. */
@@ -155,29 +160,40 @@ export function judgeAnswer(tool: string, illness: Illness, usual: Call, ill: Ca
   if (errorKind === 'internal' || errorKind === 'cancelled' || text.includes('Internal error')) return [`crashes: ${text}`];
   if (isError) return isLost(tool, illness, usual, ill) ? [`loses its answer: ${text.split('\n')[0]}`] : [];
 
-  const [usualCells, cells] = [usual.result.structured, answer].map(cellsOf);
+  const usualAnswer = usual.result.structured;
+  const [usualCells, cells] = [usualAnswer, answer].map(cellsOf);
   const firstLine = viewData.headline ?? viewData.summary;
   const hasGaps = answer.unexpected_gaps.length > 0;
-  const gapsOf = (one) => JSON.stringify(ABOUT_GAPS.map((key) => one[key]));
-  const hasNewGaps = hasGaps && gapsOf(answer) !== gapsOf(usual.result.structured);
   const wrong = [
     answer.verdict?.all_clear && hasGaps && 'gives an all-clear despite a gap',
     !hasGaps && NAMES_GAP.test(firstLine) && `has no unexpected gap, but says: ${firstLine}`,
-    hasNewGaps &&
+    hasGaps &&
+      !haveSameGaps(usualAnswer, answer, ['unexpected_gaps', 'problems', 'hidden']) &&
       illness.kind !== 'is refused' &&
       !NAMES_GAP.test(firstLine) &&
       !NAMES_OUTAGE.test(firstLine) &&
       `has a gap, but says: ${firstLine}`,
   ].filter(Boolean);
-  // A refusal is a fact for the tool that reports those. What is off is one too, which may make any verdict worse.
+  // A refusal is a fact for the tool that reports those.
   if (illness.kind === 'is refused' && tool === 'check_token_access') return wrong;
-  if (illness.kind === 'is off')
-    return [...wrong, ...falseVerdicts(illness, usualCells, cells).filter((fault) => TO_FAVOURABLE.test(fault))];
 
   // A release may close a list on purpose. A note then says how it was done without.
-  const hasNewNote = illness.kind === 'is refused' && answer.notes?.length > (usual.result.structured.notes?.length ?? 0);
-  const admitsLoss =
-    hasNewNote || gapsOf(answer) !== gapsOf(usual.result.structured) || [...cells.values()].some((cell) => cell?.isInDoubt);
-  const silentChanges = admitsLoss ? [] : changedCells(usualCells, cells).slice(0, 1);
-  return [...wrong, ...silentChanges.map((name) => `${name} changes in silence`), ...falseVerdicts(illness, usualCells, cells)];
+  const hasNewNote = illness.kind === 'is refused' && answer.notes?.length > (usualAnswer.notes?.length ?? 0);
+  const hasNewGap = hasNewNote || !haveSameGaps(usualAnswer, answer) || [...cells.values()].some((cell) => cell?.isInDoubt);
+  const unexplained = [
+    ...falseClaims(illness, usualAnswer, answer, hasNewGap),
+    ...falseRows(illness, usualAnswer, answer, { hasNewGap, seconds: ill.seconds }),
+  ];
+  const verdicts = falseVerdicts(illness, usualAnswer, answer);
+  // What is off is a fact too, which may make any verdict worse.
+  if (illness.kind === 'is off') return [...wrong, ...unexplained, ...verdicts.filter((fault) => TO_FAVOURABLE.test(fault))];
+
+  const silentChanges = hasNewGap ? [] : changedCells(usualCells, cells).slice(0, 1);
+  return [
+    ...wrong,
+    ...unexplained,
+    ...silentChanges.map((name) => `${name} changes in silence`),
+    ...raisedFindings(illness, usualCells, cells),
+    ...verdicts,
+  ];
 }

@@ -1,5 +1,8 @@
-/** Plays four mornings: a usual one, two with an illness, and the recovery. Nothing else changes, so there is no other news. */
-import { NO_NEWS } from '../../../src/report/compare/classify-changes.ts';
+/**
+ * Plays four mornings: a usual one, two with an illness, and the recovery. Nothing else changes, so there is no other news.
+ * Then the illness begins again, in the very night in which all the cluster's alarms arise. It must hold none back.
+ */
+import { isNewOrWorseAlarm, NO_NEWS } from '../../../src/report/compare/classify-changes.ts';
 import { faultKey } from '../../../src/report/compare/finding-kinds.ts';
 import { makeReport, type ReportData } from '../../../src/report/make-report.ts';
 import { readForReport } from '../../../src/report/read-for-report.ts';
@@ -26,18 +29,40 @@ export function reportOn(day: number, scene: Scene, data: ReportData, previous?:
   return { ...report, saved: parseSavedFindings(report.html) };
 }
 
-/** Returns the false news of the last three mornings. */
-export async function judgeMornings(
-  scene: Scene,
-  usual: ReportData,
-  first: SavedRun,
-  illness: Illness,
-): Promise<readonly string[]> {
-  const { result: ill, answered } = await readReport(scene, illness);
-  if ('error' in ill) {
+/** Returns a function that lists what the reports get wrong during an illness. */
+export async function createMorningsJudge(scene: Scene, usual: ReportData) {
+  const { saved: first } = reportOn(0, scene, usual);
+  const listedOnlyByServer = await storagesJudgedByLogsWithoutServer(scene);
+  const beforeAlarms = { ...first, findings: first.findings.filter(({ severity }) => severity === 'info') };
+  const announcedBy = ({ comparison }) => comparison.changes.filter(isNewOrWorseAlarm).map(({ finding }) => faultKey(finding));
+  const usuallyAnnounced = new Set(announcedBy(reportOn(1, scene, usual, beforeAlarms).news));
+
+  /** Lists the real alarms that the report finds despite the illness, but doesn't announce. */
+  function heldAlarms(ill: ReportData): readonly string[] {
+    const { news } = reportOn(1, scene, ill, beforeAlarms);
+    const announced = announcedBy(news);
+    const found = news.saved.findings.filter((finding) => finding.severity !== 'info' && usuallyAnnounced.has(faultKey(finding)));
+    const held = found.filter((finding) => !announced.includes(faultKey(finding)));
+    return held.map(({ severity, check, on }) => `holds back ${severity} ${check} ${on}`);
+  }
+
+  return async (illness: Illness): Promise<readonly string[]> => {
+    const { result: ill, answered } = await readReport(scene, illness);
+    if (!('error' in ill)) return [...falseNews(scene, { first, usual, ill, listedOnlyByServer }, illness), ...heldAlarms(ill)];
     const hasInventory = answered.some(({ endpoint }) => endpoint === '/cluster/resources');
     return hasInventory ? [`no report: ${ill.error.split('\n')[0]}`] : [];
-  }
+  };
+}
+
+/** A report may truly say that these can no longer be listed, if it fails to read their backup server. */
+async function storagesJudgedByLogsWithoutServer(scene: Scene): Promise<readonly string[]> {
+  if (scene.settings.backupServers.size === 0) return [];
+  const { result } = await readReport({ ...scene, settings: { ...scene.settings, backupServers: new Map() } });
+  return reportOn(0, scene, result).news.saved.storagesJudgedByLogs;
+}
+
+/** Returns the false news of the three mornings after the `first`. */
+function falseNews(scene: Scene, { first, usual, ill, listedOnlyByServer }, illness: Illness): readonly string[] {
   const aboutFailure = new Set<string>();
   let previous = first;
   return [ill, ill, usual].flatMap((data, index) => {
@@ -49,11 +74,13 @@ export async function judgeMornings(
       if (data === ill && checks.some((check) => isAboutFailure(check, illness))) aboutFailure.add(faultKey(finding));
     }
     const announced = changes.filter(({ kind, finding }) => !NO_NEWS.includes(kind) && !aboutFailure.has(faultKey(finding)));
+    const unlisted =
+      illness.kind === 'is refused' ? [] : storagesNoLongerListed.filter((one) => !listedOnlyByServer.includes(one));
     return [
       ...announced.map(({ kind, finding: { severity, check, on, fault = '' } }) => `${kind} ${severity} ${check} ${on} ${fault}`),
       ...lostBackups.map((loss) => `lost backups: ${loss}`),
       ...newlyUnanswered.filter((outage) => !outage.includes(illness.node)),
-      ...(illness.kind === 'is refused' ? [] : storagesNoLongerListed.map((storage) => `${storage} is no longer listed`)),
+      ...unlisted.map((storage) => `${storage} is no longer listed`),
     ].map((line) => `morning ${index + 1}: ${line}`);
   });
 }

@@ -68,6 +68,11 @@ export async function simulated(options: HarnessOptions = {}): Promise<Scene> {
   });
 }
 
+/** The demo as users see it. Most of it is healthy, so a failure has few real faults to hide behind. */
+export function company(): Promise<Scene> {
+  return simulated({ company: true, crash: true, systemLog: true });
+}
+
 export function recorded(role: RecordedRole, { hasBackupServer = false } = {}): Scene {
   const { settings } = openRecording(role).runtime;
   const cluster = { ...settings.clusters.get(role), timeoutMs: PBS_CONNECTION.timeoutMs };

@@ -1,22 +1,38 @@
 /** The two sweeps. Each makes one thing fail at a time, and lists what is then lost or false. */
-import { createRandom } from 'fake-proxmox/world/random.ts';
 import { runTool } from '../../../src/toolkit/run-tool.ts';
 import { toolNamed } from '../../support/tool-named.ts';
-import { during, type Illness, illnessesFor, nameOf } from './illness.ts';
+import type { Choice } from './choices.ts';
+import { during, type Illness, illnessesFor, nameOf, type Request } from './illness.ts';
 import { judgeAnswer } from './judge-answer.ts';
-import { judgeMornings, readReport, reportOn } from './judge-mornings.ts';
+import { createMorningsJudge, readReport } from './judge-mornings.ts';
 import type { Scene } from './scenes.ts';
 
-/** Chooses among the illnesses that a sweep would try. */
-type Choice = (all: readonly Illness[], seed: string) => readonly Illness[];
+export interface Trial {
+  /** The call, and then the illness: `list_nodes {}: node pve1 hangs`. */
+  readonly name: string;
+  readonly illness?: Illness;
+  /** Whether CI runs it. */
+  readonly isChosen: boolean;
+  /** Lists what is lost or false. */
+  faults(): Promise<readonly string[]>;
+}
 
-const EVERY_ONE: Choice = (all) => all;
-
-export function sampleOf(count: number): Choice {
-  return (all, seed) => {
-    const random = createRandom(seed);
-    return [...new Set(Array.from({ length: count }, () => random.pick(all)))];
-  };
+/** Returns a trial for each illness of the work that usually makes these requests. */
+function trialsOf(
+  work: string,
+  seed: string,
+  asked: readonly Request[],
+  choose: Choice,
+  judge: (illness: Illness) => Promise<readonly string[]>,
+) {
+  const all = illnessesFor(asked, seed);
+  const chosen = choose(all, seed);
+  return all.map((illness) => ({
+    name: `${work}: ${nameOf(illness)}`,
+    illness,
+    isChosen: chosen.includes(illness),
+    faults: () => judge(illness),
+  }));
 }
 
 export function ask(scene: Scene, name: string, args: object, illness?: Illness) {
@@ -27,12 +43,9 @@ export function ask(scene: Scene, name: string, args: object, illness?: Illness)
   );
 }
 
-/**
- * Returns a trial for each illness of each of a tool's calls that usually has an answer, and the endpoints that those calls read.
- * A trial is a name, and a function that lists what the answer then has wrong.
- */
-export async function prepareAnswers(scene: Scene, tool: string, choose = EVERY_ONE) {
-  const trials: [string, () => Promise<readonly string[]>][] = [];
+/** Returns the trials of each of a tool's calls that usually has an answer. */
+export async function prepareAnswers(scene: Scene, tool: string, choose: Choice) {
+  const trials: Trial[] = [];
   const endpoints = new Set<string>();
   for (const args of new Set([...scene.calls[tool], ...(scene.moreCalls?.[tool] ?? [])])) {
     const usual = await ask(scene, tool, args);
@@ -40,22 +53,13 @@ export async function prepareAnswers(scene: Scene, tool: string, choose = EVERY_
     if (usual.result.isError || !isNeeded) continue;
     for (const { endpoint } of usual.answered) endpoints.add(endpoint);
     const call = `${tool} ${JSON.stringify(args)}`;
-    for (const illness of choose(illnessesFor(usual.answered, call), call))
-      trials.push([
-        `${call} with ${nameOf(illness)}`,
-        async () => judgeAnswer(tool, illness, usual, await ask(scene, tool, args, illness)),
-      ]);
+    const judge = async (illness: Illness) => judgeAnswer(tool, illness, usual, await ask(scene, tool, args, illness));
+    trials.push(...trialsOf(call, call, usual.answered, choose, judge));
   }
-  return { trials, endpoints };
+  return trials;
 }
 
-/** Returns the illnesses to try, and a function that lists one's false news. */
-export async function prepareReports(scene: Scene, seed: string, choose = EVERY_ONE) {
+export async function prepareReports(scene: Scene, seed: string, choose: Choice) {
   const { result: usual, answered } = await readReport(scene);
-  const { saved: first } = reportOn(0, scene, usual);
-  return {
-    illnesses: choose(illnessesFor(answered, seed), seed).map((illness) => [nameOf(illness), illness] as const),
-    endpoints: new Set(answered.map(({ endpoint }) => endpoint)),
-    falseNewsOf: (illness: Illness) => judgeMornings(scene, usual, first, illness),
-  };
+  return trialsOf('report', seed, answered, choose, await createMorningsJudge(scene, usual));
 }

@@ -1,0 +1,203 @@
+/**
+ * The false answers that the sweeps find, and that aren't fixed yet. Their trials are expected to fail, and only as `shows` says.
+ * A trial that passes, or a name that no trial has, fails its test. So whoever fixes one of these deletes its entry.
+ */
+const deadlines = (first: number, last: number) => Array.from({ length: last - first + 1 }, (_, at) => `deadline ${first + at}`);
+
+const DATASTORE = [
+  ...['groups', 'namespace', 'snapshots', 'status'].map((list) => `pbs:/admin/datastore/{store}/${list}`),
+  ...['/storage', 'pbs:/admin/gc', 'storage main fails', 'storage main hangs', 'storage main is off'],
+];
+const TASKS_OF_PVE1 = ['/nodes/{node}/tasks', 'node pve1 is unreachable', 'node pve1 hangs'];
+const CEPH = ['/storage', '/cluster/ceph/status', ...['crush', 'osd', 'pool'].map((list) => `/nodes/{node}/ceph/${list}`)];
+const ACCESS = { 'review_access {}': ['/access/acl', '/access/roles'] };
+const MORE_ACCESS = {
+  ...ACCESS,
+  'review_access {"on":"/"}': ['/access/roles', '/access/users', ...deadlines(2, 4)],
+  'review_access {"user":"root@pam"}': ['/access/acl', '/access/roles', ...deadlines(2, 4)],
+  'review_access {"on":"/","privilege":"VM.Backup"}': ['/access/acl', '/access/users', ...deadlines(2, 4)],
+};
+
+const IN_BACKUPS = [
+  {
+    what: "A backup that failed verification counts as fresh and covered if its datastore can't be read.",
+    shows: /from doubtful to covered|good news: All 20/,
+    trials: {
+      'answers on the company': {
+        'check_backup_coverage {}': DATASTORE,
+        'check_backup_coverage {"state":"stale"}': [...DATASTORE, 'pbs:/admin/datastore', 'pbs:/nodes/localhost/status'],
+        'check_backup_coverage {"max_age":"2d"}': [...DATASTORE, 'pbs:/admin/datastore'],
+        'check_backup_coverage {"since":"30d"}': [...DATASTORE, 'pbs:/access/permissions', 'pbs:/nodes/localhost/status'],
+        'check_backup_coverage {"fields":["vmid","days","reason"]}': [...DATASTORE, 'pbs:/access/permissions'],
+        'check_backup_coverage {"since":"2000-01-01T00:00:00Z"}': [...DATASTORE, 'pbs:/nodes/localhost/status'],
+        'list_guests {"fields":["disks","disk_size","iso","clone_of","created","stopped_since","notes","snapshots","last_backup","backup_state","backup_source"]}':
+          DATASTORE,
+      },
+    },
+  },
+  {
+    what: 'A guest "has no backup on the storages checked", although no storage was asked.',
+    shows: /absence: .* has no backup/,
+    trials: {
+      'answers on the company': {
+        'get_guest {"vmid":100,"guest_type":"qemu"}': deadlines(1, 10),
+        'get_guest {"vmid":208,"sections":["agent","backups"]}': [...deadlines(1, 7), 'requests take 6500 ms'],
+      },
+      'answers in the office': {
+        'get_guest {"vmid":500}': ['/access/permissions', ...deadlines(1, 9)],
+        'get_guest {"vmid":500,"sections":["backups"]}': ['/access/permissions', ...deadlines(1, 6), 'requests take 6500 ms'],
+      },
+      'answers in the barn': {
+        'get_guest {"vmid":100}': ['/access/permissions', ...deadlines(1, 10)],
+        'get_guest {"vmid":100,"sections":["backups"]}': ['/access/permissions', ...deadlines(1, 3), 'requests take 6500 ms'],
+      },
+    },
+  },
+  {
+    what: "An earlier guest's backups count as those of guest 204, without a doubt, if its node's tasks can't be read.",
+    shows: /\[204.*backups changes from 1 to 3/,
+    trials: {
+      'answers on the simulator': {
+        'check_backup_coverage {}': TASKS_OF_PVE1,
+        'check_backup_coverage {"pool":"prod"}': TASKS_OF_PVE1,
+        'check_backup_coverage {"max_age":"2d"}': TASKS_OF_PVE1,
+        'list_storage_content {"content":"backup"}': [
+          ...TASKS_OF_PVE1,
+          ...[18, 21, 22, 29].map((after) => `deadline ${after}`),
+          'requests take 2500 ms',
+        ],
+      },
+    },
+  },
+  {
+    what: 'The alarm that all backup jobs are disabled waits for an outage that has nothing to do with it.',
+    shows: /instead of critical on morning 2/,
+    trials: {
+      'real faults during outages': {
+        'all backup jobs are disabled': [
+          'the spare node is off',
+          'a node with other guests is off',
+          'an unused backup storage is off',
+          "another guest's configuration fails",
+        ],
+      },
+    },
+  },
+  {
+    what: "A verified backup becomes `unseen` if the verify jobs can't be read, and the answer has no gap.",
+    shows: /copy_verified changes in silence/,
+    trials: { 'answers on the company': { 'get_guest {"vmid":208,"sections":["agent","backups"]}': ['pbs:/admin/verify'] } },
+  },
+  {
+    what: "A synced copy that is on time is called stale if the sync jobs can't be read.",
+    shows: /from ok to stale|figure: Found \d+ backup groups/,
+    trials: {
+      'answers on the simulator': { 'list_backup_snapshots {}': ['pbs:/admin/sync'] },
+      'answers in the office': { 'list_backup_snapshots {}': ['pbs:/admin/sync'] },
+    },
+  },
+  {
+    what: "A running backup gets the state of an interrupted one if the backup server's tasks can't be read.",
+    shows: /from ok to unfinished/,
+    trials: { 'answers in the office': { 'list_backup_snapshots {}': ['pbs:/nodes/localhost/tasks'] } },
+  },
+  {
+    what: "A sync job's info becomes a warning, without a doubt, if the token's privileges are refused.",
+    shows: /PBS-J02 .* becomes warning/,
+    trials: {
+      'answers on the simulator': { 'get_cluster_overview {}': ['/access/permissions'] },
+      'answers in the office': { 'get_cluster_overview {}': ['/access/permissions'] },
+    },
+  },
+];
+
+const ELSEWHERE = [
+  {
+    what: "Guests are said to be on a bridge that their node doesn't list, although its network wasn't read.",
+    shows: /absence: .* doesn't list/,
+    trials: { 'answers on the company': { 'get_node_status {"node":"pve1","sections":["reboot"]}': ['/nodes/{node}/network'] } },
+  },
+  {
+    what: 'The token is blamed for a request that failed, or that had no time.',
+    shows: /blames the token/,
+    trials: {
+      'answers on the simulator': MORE_ACCESS,
+      'answers on the company': MORE_ACCESS,
+      'answers in the office': ACCESS,
+      'answers in the barn': ACCESS,
+      'a sample': { 'review_access {}': ['/access/roles'], 'review_access {"on":"/"}': ['/access/roles'] },
+    },
+  },
+  {
+    what: "A Ceph pool, even a full one, shows more free space than it can take if Ceph can't be read, and nothing says so.",
+    shows: /free_bytes changes/,
+    trials: {
+      'answers in the barn': {
+        'check_capacity {}': [...CEPH, ...deadlines(26, 27)],
+        'check_capacity {"node":"hv1"}': [...CEPH, ...deadlines(19, 21)],
+        'list_storage {}': [...CEPH, 'deadline 11', ...deadlines(14, 15)],
+      },
+    },
+  },
+  {
+    what: 'A guest that HA could only have recovered to hv3 "shows no problems" once hv3 is off.',
+    shows: /good news: The guest itself/,
+    trials: { 'answers in the barn': { 'get_guest {"vmid":100}': ['node hv3 is off'] } },
+  },
+  {
+    what: "A node's crash of three days ago becomes a guest's warning, only because a request to that node is interrupted.",
+    shows: /PVE-N17 pve1\] becomes warning/,
+    trials: {
+      'answers on the company': {
+        'check_health {"vmid":100}': ['/nodes/{node}/disks/zfs', '/nodes/{node}/disks/zfs/{name}'],
+        'get_guest {"vmid":100,"guest_type":"qemu"}': [
+          '/nodes/{node}/disks/zfs/{name}',
+          '/nodes/{node}/sdn/zones/{zone}/bridges',
+        ],
+      },
+    },
+  },
+  {
+    what: "VMs that are paused on purpose are said to have stopped responding if their configuration can't be read.",
+    shows: /^(?:events|incidents).* is added/,
+    trials: {
+      'answers on the simulator': {
+        'get_incident_timeline {}': ['/nodes/{node}/qemu/{vmid}/pending'],
+        'get_incident_timeline {"node":"pve1"}': ['/nodes/{node}/qemu/{vmid}/pending'],
+      },
+    },
+  },
+  {
+    what: "A device that a guest names in two ways counts as two if the mappings or devices can't be read.",
+    shows: /figure: .* devices or host folders/,
+    trials: {
+      'answers on the simulator': {
+        'list_hardware {"node":"pve1"}': [
+          ...['dir', 'pci', 'usb'].map((kind) => `/cluster/mapping/${kind}`),
+          '/nodes/{node}/hardware/pci',
+        ],
+      },
+      'a sample': { 'list_hardware {}': ['deadline 18'] },
+    },
+  },
+  {
+    what: 'The data has an unexpected gap, but the first line names none.',
+    shows: /has a gap, but says/,
+    trials: {
+      'answers on the company': {
+        'check_health {"node":"pve1"}': ['node pve3 is off'],
+        'list_guests {"sort":"disk"}': ['/nodes/{node}/lxc/{vmid}/pending'],
+      },
+    },
+  },
+  {
+    what: "A failed read takes a guest's clock, or some of the journal's warnings, out of an answer that has no gap.",
+    shows: /clock_offset\w+ changes in silence|figure: \d+ of those shown/,
+    trials: {
+      'answers on the company': { 'get_guest {"vmid":100,"sections":["agent"]}': ['deadline 12'] },
+      'answers in the barn': { 'get_node_log {"node":"hv1"}': ['/nodes/{node}/version'] },
+    },
+  },
+];
+
+export const KNOWN_FAULTS = [...IN_BACKUPS, ...ELSEWHERE];
