@@ -12,7 +12,8 @@ permissions:
 jobs:
   build:
     runs-on: ubuntu-latest
-    timeout-minutes: 30
+    # As long as CI allows its tests, and an hour for the whole sweeps.
+    timeout-minutes: 150
     steps:
       - uses: actions/checkout@v6
         with:
@@ -26,6 +27,7 @@ jobs:
           test "$GITHUB_REF_NAME" = "v$(node -p "require('./package.json').version")"
           test "$GITHUB_REPOSITORY" = "$(node -p "require('./package.json').repository")"
       - run: bash .ci/run
+      - run: npm run test:illnesses
       - run: npm run mcpb
       # The MCP registry accepts only packages whose package.json names their registry entry.
       - run: npm pkg set "mcpName=io.github.$GITHUB_REPOSITORY"

@@ -32,3 +32,10 @@ it("the job that can write to the repository can't sign or log in", () => {
   const permissions = jobs.filter((text) => text.includes('contents: write')).map((text) => text.match(/[\w-]+: write\S*/g));
   expect(permissions).toEqual([['contents: write']]);
 });
+
+it('the build runs the whole sweeps after what CI runs, and has more time than CI', () => {
+  const buildJob = jobs.find((text) => text.startsWith('build:'));
+  const minutesOf = (text: string) => Number(/timeout-minutes: (\d+)/.exec(text)[1]);
+  expect(buildJob.match(/\.ci\/run$|test:illnesses$/gm)).toEqual(['.ci/run', 'test:illnesses']);
+  expect(minutesOf(buildJob)).toBeGreaterThan(minutesOf(readFileSync('.github/workflows/ci.yml', 'utf8')));
+});
