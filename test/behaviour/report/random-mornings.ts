@@ -78,10 +78,9 @@ function storiesOf(events, maxPerDay) {
   return fc.array(fc.array(event, { maxLength: maxPerDay }), { minLength: 12, maxLength: 12 });
 }
 
-/** @param path where to begin among the stories of this seed, as a failure prints it */
-export function playMornings(seed, numRuns, path = '') {
+export function playMornings(seed, numRuns) {
   const property = fc.asyncProperty(storiesOf(EVENTS, 2), (days) => play(days));
-  return fc.assert(property, { seed, numRuns, path, endOnFailure: true, unbiased: true });
+  return fc.assert(property, { seed, numRuns, endOnFailure: true, unbiased: true });
 }
 
 export function playSwitches(seed, numRuns) {
@@ -95,7 +94,8 @@ const identify = ({ check, on, fault }) => `${check} ${on} ${fault ?? ''}`;
 const isEvent = ({ check }) => healthChecks.find(({ id }) => id === check)?.resolves === 'silently';
 const isAsSevere = (finding, other) => rankOf(finding.severity) <= rankOf(other.severity);
 
-async function play(days, prepare = undefined) {
+/** @param days each day's events: a name, the guest's place among the world's, and a number that chooses anything else */
+export async function play(days, prepare = undefined) {
   const world = new ReportWorld();
   world.allJobs = world.jobs;
   prepare?.(world);
