@@ -17,8 +17,9 @@ describe('requests that arrive together', () => {
 
   it('still start after an idle period', async () => {
     const turn = createStartQueue();
+    const started: string[] = [];
     await turn();
-    await turn();
-    await Promise.all([turn(), turn()]);
+    for (const name of ['a', 'b']) void turn().then(() => started.push(name));
+    await expect.poll(() => started).toEqual(['a', 'b']);
   });
 });

@@ -33,7 +33,7 @@ beforeAll(async () => {
   await run(['git', '-c', 'user.name=test', '-c', 'user.email=test@example.test', 'commit', '--quiet', '-m', 'test'], repository);
   url = `git+${pathToFileURL(repository).href}`;
 });
-afterAll(() => rmSync(root, { recursive: true, force: true }), 120_000);
+afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 async function packAndInstall(folder: string, built: boolean): Promise<string[]> {
   const clone = join(folder, 'clone');

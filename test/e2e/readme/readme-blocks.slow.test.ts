@@ -163,12 +163,13 @@ describe.runIf(hasTerminal)('every command block', () => {
     expect(blocks.filter((block) => / # /.test(block))).toEqual([]);
   });
 
-  it.each(blocks.map((block) => [block.split('\n')[0] ?? '', block]))(
+  it.for(blocks.map((block) => [block.split('\n')[0] ?? '', block]))(
     '%s',
-    { timeout: full ? 1_800_000 : 120_000 },
-    async (_, block) => {
+    full ? { timeout: 1_800_000 } : {},
+    async ([, block], { skip }) => {
       if (block === 'npm test' || block === 'npm run demo') {
-        if (full) await bash(block, await checkout());
+        skip(!full, 'it installs from the registry, so it needs README_FULL=1');
+        await bash(block, await checkout());
       } else if (block === 'npm run setup') {
         // Without the script's build, which would delete files that other tests are using.
         await answerSetup(manifest.scripts.setup.split(' && ').at(-1) ?? '');
