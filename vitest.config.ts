@@ -1,4 +1,5 @@
 import { defineConfig } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 const hooks = new URL('dev/test/register-hooks.mjs', import.meta.url).href;
 // This process needs them for `globalSetup`.
@@ -29,6 +30,19 @@ const FILES: Readonly<Record<string, { include: string[]; exclude: string[] }>> 
   'in-process': { include: SLOW, exclude: END_TO_END },
 };
 
+/** The files that `.ci/run` lists as the slowest. One that started last would keep a single worker busy for minutes. */
+const LONGEST =
+  /illness\/.*slow|\/(?:outages|next-lines|reach|random-mornings|every-call|asking-again|install|ill-backup-server|script-recipes|soak)\.slow|recorded\/answers\./;
+
+/** Without the times of an earlier run, as in CI, Vitest starts the largest files first, and the longest are small. */
+class LongestFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const isLong = ({ moduleId }: TestSpecification): boolean => LONGEST.test(moduleId);
+    const sorted = await super.sort(files);
+    return [...sorted.filter(isLong), ...sorted.filter((file) => !isLong(file))];
+  }
+}
+
 export default defineConfig(({ mode }) => ({
   test: {
     // Node.js imports the files itself. Vite's runner is slower to load them, and to call from one to another.
@@ -47,6 +61,7 @@ export default defineConfig(({ mode }) => ({
     expect: { poll: { timeout: 60_000 } },
     // The identity provider of the tests warns that it isn't set up for production.
     onConsoleLog: (text) => !text.includes('oidc-provider WARNING'),
+    sequence: { sequencer: LongestFirst },
     pool: 'forks',
     // Each worker loads and compiles the whole program. A third pays only for the slow tests, many of which wait for time-outs.
     maxWorkers: mode === 'fast' ? 2 : 3,

@@ -128,28 +128,38 @@ function toolsOn(on: DependencyName): readonly Tool[] {
   );
 }
 
-/**
- * Most tools depend on the inventory and on a node, so those two dependencies are tested with many fault types. The others get only
- * a 500 and a hang.
- */
+/** Most tools depend on the inventory and on a node. The sweeps in behaviour/illness/ give every endpoint an error or a hang. */
 const SCENARIOS: readonly (readonly [kind: FaultKind, on: DependencyName])[] = [
-  ...(['status-500', 'hang', 'html', 'status-595', 'status-596'] as const).map((kind) => [kind, 'inventory'] as const),
-  ...(['status-500', 'hang', 'broken-json', 'status-595', 'status-596'] as const).map((kind) => [kind, 'a node'] as const),
-  ...(['own rights', 'storages', 'agents'] as const).flatMap((on) => [['status-500', on] as const, ['hang', on] as const]),
+  ...(['html', 'status-595', 'status-596'] as const).map((kind) => [kind, 'inventory'] as const),
+  ...(['broken-json', 'status-595', 'status-596'] as const).map((kind) => [kind, 'a node'] as const),
 ];
-/** Faults that mark the target as unresponsive, so that the next call doesn't wait for it again. */
-const SILENT: ReadonlySet<FaultKind> = new Set(['hang', 'status-596']);
 
 describe('T14 every fault on every dependency', () => {
   it.each(SCENARIOS)('%s on %s: every tool answers in time and reports the fault', async (kind, on) => {
     const off = demo.faults.add({ kind, match: DEPENDENCIES[on] });
     // The overview makes the same examination as check_health, so it gets only one kind of fault on each dependency.
-    const tools = toolsOn(on).filter(({ name }) => name !== 'get_cluster_overview' || kind === 'status-500');
-    const attempts = await attemptAll(tools, !SILENT.has(kind));
-    const again = kind === 'hang' ? await waitsAgain(attempts) : [];
+    const tools = toolsOn(on).filter(({ name }) => name !== 'get_cluster_overview' || kind === 'status-595');
+    // A 596 marks its target as unresponsive, so that the next call of the same session wouldn't meet the fault.
+    const attempts = await attemptAll(tools, kind !== 'status-596');
     off();
     expect(attempts.filter(isHit).map(named)).not.toEqual([]);
-    expect([...attempts.flatMap(wrongWith), ...again, ...(on === 'a node' ? attempts.flatMap(lost) : [])]).toEqual([]);
+    expect([...attempts.flatMap(wrongWith), ...(on === 'a node' ? attempts.flatMap(lost) : [])]).toEqual([]);
+  });
+
+  // The session remembers a hang, whichever tool met it.
+  it.each([
+    ['inventory', 'list_guests'],
+    ['own rights', 'list_storage_content'],
+    ['a node', 'list_updates'],
+    ['storages', 'list_storage_content'],
+    ['agents', 'get_guest_network'],
+  ] as const)("after a hang on %s, %s doesn't wait for it again", async (on, tool) => {
+    const off = demo.faults.add({ kind: 'hang', match: DEPENDENCIES[on] });
+    const attempts = await attemptAll([toolNamed(tool)], false);
+    const again = await waitsAgain(attempts);
+    off();
+    expect(attempts.filter(isHit).map(named)).not.toEqual([]);
+    expect([...attempts.flatMap(wrongWith), ...again]).toEqual([]);
   });
 
   it('without the inventory, most tools return an error that identifies what failed', async () => {

@@ -1,26 +1,21 @@
 /** A `Next:` line that names a call promises that the call works, for this token. */
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { Session } from '../../../src/api/session.ts';
 import { pbs } from '../../../src/pbs/api/product.ts';
-import { Secret } from '../../../src/redact/secret.ts';
-import { createRuntime } from '../../../src/server/runtime.ts';
 import { formFor } from '../../../src/toolkit/define-tool.ts';
 import { runTool } from '../../../src/toolkit/run-tool.ts';
 import { catalog } from '../../../src/tools/catalog.ts';
+import { openRecording } from '../../recorded/open-recording.ts';
 import { openRecordedServer, PBS_TOKENS, type PbsToken } from '../../recorded/pbs/replay.ts';
 import { ALL_ROLES, clusterOf, loadRecordings, rowsOf } from '../../recorded/recording-set.ts';
-import { startReplayServer } from '../../recorded/replay-server.ts';
-import { clockShowing } from '../../support/clocks.ts';
 import { clusterTools } from '../../support/cluster-tools.ts';
 import { representatives } from '../../support/combinations.ts';
 import { type Args, examplesFor, examplesOf } from '../../support/examples.ts';
 import { followNext, suggestedCalls, type ToolCall } from '../../support/follow-next.ts';
-import { openHarness, settingsFor } from '../../support/harness.ts';
+import { openHarness } from '../../support/harness.ts';
 import { spread } from '../../support/spread.ts';
 import { withReadCache } from '../../support/spy-session.ts';
 import { toolNamed } from '../../support/tool-named.ts';
-
-vi.setConfig({ testTimeout: 300_000 });
 
 /** Answers with a `Next:` line of their own that the examples don't reach. VM 107 has no network interface. */
 const MORE_CALLS: readonly ToolCall[] = [
@@ -74,15 +69,9 @@ describe('every suggested call works', () => {
   });
 
   it.each(ALL_ROLES)('in the recorded clusters as %s', async (role) => {
-    const { admin, at } = clusterOf(role);
-    const now = () => at * 1000;
-    const server = await startReplayServer({ now });
-    const { id, secret } = server.token(role);
-    const tls = { verify: true, caPem: server.ca, fingerprints: [] };
-    const cluster = { name: role, urls: [server.url], tokenId: id, tokenSecret: new Secret(secret), tls, timeoutMs: 30_000 };
-    const runtime = createRuntime(settingsFor(cluster), clockShowing(now));
-    const ask = asking(runtime.session());
-    const rows = rowsOf(loadRecordings(admin).find('/cluster/resources')) ?? [];
+    const { session, close } = openRecording(role);
+    const ask = asking(session);
+    const rows = rowsOf(loadRecordings(clusterOf(role).admin).find('/cluster/resources')) ?? [];
     const named = (key: string, ...types: string[]): Args[] =>
       [...new Set(rows.filter(({ type }) => types.includes(String(type))).map((row) => row[key]))].map((value) => ({
         [key]: value,
@@ -99,12 +88,9 @@ describe('every suggested call works', () => {
     );
     const { followed, faults } = await followNext(async (tool, args) => {
       const outcome = await ask(tool, args);
-      // On a loaded machine a recorded error can arrive late enough to trip the breaker, and the clock stands still.
-      const isUnknown = outcome.errorKind === 'timeout' || (outcome.isError && outcome.text.includes('not recorded'));
-      return isUnknown ? undefined : outcome;
+      return outcome.isError && outcome.text.includes('not recorded') ? undefined : outcome;
     }, first);
-    await runtime.close();
-    await server.close();
+    await close();
     expect(faults).toEqual([]);
     expect(followed).toBeGreaterThan(0);
   });
