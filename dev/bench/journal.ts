@@ -14,7 +14,15 @@ const { url, ca, logs } = Cluster.parse(JSON.parse(given));
 
 const tls = { verify: true, caPem: ca, fingerprints: [] };
 const runtime = createRuntime(
-  settingsFor({ name: 'bench', urls: [url], tokenId: logs.id, tokenSecret: new Secret(logs.secret), tls, timeoutMs: 10_000 }),
+  settingsFor({
+    name: 'bench',
+    urls: [url],
+    tokenId: logs.id,
+    tokenSecret: new Secret(logs.secret),
+    tls,
+    timeoutMs: 10_000,
+    stateFolder: undefined,
+  }),
 );
 
 async function digest(): Promise<void> {

@@ -19,6 +19,7 @@ export function demoClusterSettings(
     tokenSecret: new Secret(secret),
     tls: { verify: true, caPem: demo.ca, fingerprints: [] },
     timeoutMs: 10_000,
+    stateFolder: undefined,
   };
 }
 
@@ -30,5 +31,13 @@ export function demoServerSettings(
 ): ConnectionSettings {
   const { id, secret } = server.token(role);
   const tls = { verify: true, fingerprints: [server.fingerprint] };
-  return { name, urls: [server.url], tokenId: id, tokenSecret: new Secret(secret), tls, timeoutMs: 10_000 };
+  return {
+    name,
+    urls: [server.url],
+    tokenId: id,
+    tokenSecret: new Secret(secret),
+    tls,
+    timeoutMs: 10_000,
+    stateFolder: undefined,
+  };
 }

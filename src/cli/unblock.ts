@@ -12,11 +12,11 @@ import { commaList, rawOf, textOf } from '../api/lenient.ts';
 import { isBounded, isLost } from '../api/workers/node-ledger.ts';
 import { type RecordedRequest, readRequestFile } from '../api/workers/request-files.ts';
 import { blockedName, unblockCommand } from '../api/workers/unblocking.ts';
+import { ownStateFolder } from '../config/state-folder.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { type Clock, systemClock } from '../util/time/clock.ts';
 import { show } from './accept/dialog.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
-import { ownStateFolder } from './open-settings.ts';
 import { UnusableFile } from './replace-file.ts';
 
 const RISK =

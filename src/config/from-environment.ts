@@ -15,6 +15,7 @@ import {
   TIMEOUT_SECONDS,
 } from './settings.ts';
 import type { Sources } from './sources.ts';
+import { ownStateFolder } from './state-folder.ts';
 import { readTls } from './tls-settings.ts';
 import { parseTokenId } from './token.ts';
 import { readSecretFile, takeSecret } from './token-secret.ts';
@@ -108,7 +109,15 @@ function connectionFromEnvironment(
     problems,
   );
   if (urls === undefined || tokenId === undefined || tokenSecret === undefined) return undefined;
-  return { urls, tokenId, tokenSecret, tls, ...(headers && { headers }), timeoutMs: timeoutMs ?? TIMEOUT_SECONDS.default * 1000 };
+  return {
+    urls,
+    tokenId,
+    tokenSecret,
+    tls,
+    ...(headers && { headers }),
+    timeoutMs: timeoutMs ?? TIMEOUT_SECONDS.default * 1000,
+    stateFolder: ownStateFolder(),
+  };
 }
 
 function outputFromFlags(flags: ConfigFlags, problems: Problems): OutputForm | undefined {

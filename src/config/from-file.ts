@@ -13,6 +13,7 @@ import { timeoutFromSeconds } from './scalars.ts';
 import { jsonPath, noteSchemaIssues } from './schema-issues.ts';
 import { type ClusterSettings, TIMEOUT_SECONDS } from './settings.ts';
 import type { Sources } from './sources.ts';
+import { ownStateFolder } from './state-folder.ts';
 import { closest } from './suggest.ts';
 import { readTls } from './tls-settings.ts';
 import { parseTokenId } from './token.ts';
@@ -216,6 +217,7 @@ function readConnection(
     tls,
     ...(headers && { headers }),
     timeoutMs: ownTimeout ?? timeoutMs ?? TIMEOUT_SECONDS.default * 1000,
+    stateFolder: ownStateFolder(),
     ...(toolsets === undefined ? {} : { toolsets }),
   };
 }
