@@ -29,7 +29,14 @@ export interface LocalCluster extends InProcess, DemoData {}
  */
 export async function startDemoCluster(options: DemoOptions = {}): Promise<DemoCluster> {
   const { data, parts } = await load(options);
+  if (options.keepsAddresses !== true) moveBackupServersToLoopback(data.world);
   return { ...(await createDemoServer({ ...parts, entryNodes: options.entryNodes, port: options.port })), ...data };
+}
+
+/** A client may connect to the backup server that a storage names, and a made-up address can be a real one on its network. */
+function moveBackupServersToLoopback({ storages }: DemoWorld): void {
+  for (const [index, { section }] of storages.filter(({ type }) => type === 'pbs').entries())
+    Object.assign(section, { server: `127.0.0.${230 + index}` });
 }
 
 /**
@@ -38,7 +45,7 @@ export async function startDemoCluster(options: DemoOptions = {}): Promise<DemoC
  * @param world a data set to serve instead of the one that the options describe
  */
 export async function createLocalCluster(
-  options: Omit<DemoOptions, 'port' | 'entryNodes'> = {},
+  options: Omit<DemoOptions, 'port' | 'entryNodes' | 'keepsAddresses'> = {},
   world?: DemoWorld,
 ): Promise<LocalCluster> {
   const { data, parts } = await load(options, world);

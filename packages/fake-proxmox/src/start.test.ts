@@ -25,6 +25,7 @@ test.each([
   [['--port', 'x'], '"x" is not a whole number'],
   [['--release', '6'], 'use one of 7.4, 8.4'],
   [['--fault', 'fire'], 'node-hangs  '],
+  [['--company', '--nodes', '2'], 'leave out --nodes'],
   [['--colour'], 'Unknown option'],
 ])('%j is refused', async (argv, why) => {
   await expect(start(argv, '')).rejects.toThrow(why);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { isOutageName, outageLines } from './outages/outages.ts';
 import { DEFAULT_RELEASE, RELEASES } from './releases.ts';
-import { type DemoCluster, startDemoCluster } from './start-demo-cluster.ts';
+import { type DemoSite, startSite } from './start-site.ts';
 import type { DemoRole } from './types.ts';
 
 const ROLES: Readonly<Record<DemoRole, string>> = {
@@ -18,8 +18,9 @@ const ROLES: Readonly<Record<DemoRole, string>> = {
 
 export const USAGE = `Usage: npm start --workspace fake-proxmox -- [flags]
 
-  --port N         of pve1, default 8006; pve2 gets the next one
+  --port N         of pve1, default 8006; the other nodes and the backup server get the next ones
   --release R      ${RELEASES.join(', ')}; default ${DEFAULT_RELEASE}
+  --company        a small company's cluster, with only a few faults
   --nodes N, --guests N
                    a generated cluster of this size instead of the hand-made one
   --fault NAME     an outage, from the start on:
@@ -31,12 +32,13 @@ ${outageLines()}
 export async function start(
   argv: readonly string[],
   folder: string,
-): Promise<{ cluster: DemoCluster; introduction: string } | undefined> {
+): Promise<{ cluster: DemoSite; introduction: string } | undefined> {
   const { values } = parseArgs({
     args: [...argv],
     options: {
       port: { type: 'string', default: '8006' },
       release: { type: 'string', default: DEFAULT_RELEASE },
+      company: { type: 'boolean' },
       nodes: { type: 'string' },
       guests: { type: 'string' },
       fault: { type: 'string' },
@@ -46,11 +48,14 @@ export async function start(
   if (values.help === true) return undefined;
   const release = RELEASES.find((known) => known === values.release);
   if (release === undefined) throw new Error(`--release: use one of ${RELEASES.join(', ')}`);
-  const { fault } = values;
+  const { fault, company = false } = values;
   if (fault !== undefined && !isOutageName(fault)) throw new Error(`--fault: use one of\n${outageLines()}`);
+  if (company && (values.nodes ?? values.guests) !== undefined) throw new Error('--company: leave out --nodes and --guests');
   const nodes = values.nodes === undefined ? undefined : wholeNumber('nodes', values.nodes);
-  const cluster = await startDemoCluster({
-    entryNodes: nodes === 1 ? ['pve1'] : ['pve1', 'pve2'],
+  const cluster = await startSite({
+    entryNodes: ['pve1', 'pve2', 'pve3'].slice(0, company ? 3 : Math.min(nodes ?? 2, 2)),
+    company,
+    systemLog: company,
     port: wholeNumber('port', values.port),
     release,
     ...(nodes === undefined ? {} : { nodes }),
@@ -66,17 +71,20 @@ function wholeNumber(flag: string, value: string): number {
 }
 
 /** Writes the CA certificate to a file named after the port, so restarting on the same port overwrites it. */
-async function writeCa({ url, ca }: DemoCluster, folder: string): Promise<string> {
+async function writeCa({ url, ca }: DemoSite, folder: string): Promise<string> {
   await mkdir(folder, { recursive: true });
   const file = join(folder, `ca-${new URL(url).port}.pem`);
   await writeFile(file, ca);
   return file;
 }
 
-function introduce(cluster: DemoCluster, caFile: string): string {
+function introduce(cluster: DemoSite, caFile: string): string {
   const header = (role: DemoRole) => `PVEAPIToken=${cluster.token(role).id}=${cluster.token(role).secret}`;
   // Object.entries loses the type of the keys, which are roles.
-  const roles = Object.entries(ROLES) as [DemoRole, string][];
+  const allRoles = Object.entries(ROLES) as [DemoRole, string][];
+  const roles = allRoles.filter(([role]) => role === 'auditor' || !cluster.world.company);
+  const { backupServer } = cluster;
+  const serverToken = backupServer.token('auditor');
   const widest = Math.max(...roles.map(([, rights]) => rights.length));
   return [
     'A Proxmox VE API with made-up data, until Ctrl+C.',
@@ -86,6 +94,9 @@ function introduce(cluster: DemoCluster, caFile: string): string {
     '',
     'Tokens, as the Authorization header takes them:',
     ...roles.map(([role, rights]) => `  ${rights.padEnd(widest)}  ${header(role)}`),
+    '',
+    `Backup server: ${backupServer.url}, certificate ${backupServer.fingerprint}`,
+    `  PBSAPIToken=${serverToken.id}:${serverToken.secret}`,
     '',
     'Try it:',
     `  curl --cacert '${caFile}' -H 'Authorization: ${header('auditor')}' ${cluster.url}/api2/json/nodes`,
