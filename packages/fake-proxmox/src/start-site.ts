@@ -45,7 +45,9 @@ function listNodesOnLoopback({ world, entryNodes }: DemoCluster): void {
   for (const [index, node] of world.nodes.entries()) {
     const ip = hasLoopbackRange ? `127.0.${Math.floor(index / 200)}.${1 + (index % 200)}` : '127.0.0.1';
     const { fingerprint } = entryNodes.find((entry) => entry.node === node.node) ?? node;
-    Object.assign(node, { ip, fingerprint });
+    // A node that lacks its listed address would be a fault.
+    const bridge = { iface: 'vmbr127', type: 'bridge', active: 1, autostart: 1, method: 'static', address: ip, cidr: `${ip}/16` };
+    Object.assign(node, { ip, fingerprint, network: [...node.network, bridge] });
     // A client would look up a certificate's name in the DNS.
     for (const listed of world.areas.maintenance.node(node.node).certificates)
       if (listed.filename !== 'pve-root-ca.pem') Object.assign(listed, { fingerprint, subject: `/CN=${ip}` });
