@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { pve } from '../pve/api/product.ts';
 import { TransportError, transportError } from './transport-error.ts';
-import { unreachableError } from './unreachable-error.ts';
+import { suggestProxyPort, unreachableError } from './unreachable-error.ts';
 
 function hintOn(platform: string, codes: readonly string[]): string {
   const real = process.platform;
@@ -32,4 +32,8 @@ it.each([
 ])('no connection to %s suggests :443: %s', (url, isSuggested) => {
   const { hint } = unreachableError(pve, [{ url: new URL(url), error: new TransportError('connect', 'connection refused') }]);
   expect(String(hint).includes(':443')).toBe(isSuggested);
+});
+
+it("doesn't take a URL with the product's port for one without a port", () => {
+  expect(suggestProxyPort([new URL('https://pbs1:8007')], 8007)).toMatch(/^(?!.*without a port).*:443/);
 });

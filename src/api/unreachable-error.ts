@@ -64,5 +64,5 @@ function noConnectionHint(failures: readonly UrlFailure[], help: ConnectionHelp)
 /** Suggests `:443` if a URL that failed has the product's own port, which is what a URL without a port gets. */
 export function suggestProxyPort(failedUrls: readonly URL[], productPort: number): string | undefined {
   if (!failedUrls.some(({ port }) => Number(port) === productPort)) return undefined;
-  return `A URL without a port means port ${productPort}; for a reverse proxy, write :443.`;
+  return 'For a reverse proxy, write :443 as the port.';
 }

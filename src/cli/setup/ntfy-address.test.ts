@@ -4,6 +4,8 @@ import { parseNtfyAddress } from './ntfy-address.ts';
 test.each([
   ['https://ntfy.example.com', 'https://ntfy.example.com/random'],
   ['HTTPS://Ntfy.example.com/My_topic-1/', 'https://ntfy.example.com/My_topic-1'],
+  ['ntfy.example.com', 'https://ntfy.example.com/random'],
+  ['nas:2586/lab', 'https://nas:2586/lab'],
   ['http://[::1]:2586/', 'http://[::1]:2586/random'],
 ])('%s is saved as %s', (typed, saved) => {
   expect(parseNtfyAddress(typed, 'random').url?.href).toBe(saved);
@@ -11,6 +13,7 @@ test.each([
 
 test.each([
   ['my-topic', 'an address such as'],
+  ['a.example.com,b.example.com', 'an address such as'],
   ['file:///topic', 'an address such as'],
   ['https://example.com:port/a', 'an address such as'],
   ['https://example.com/a\ninsecure', 'an address such as'],

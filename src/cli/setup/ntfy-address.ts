@@ -3,6 +3,8 @@
  * `https://ntfy.sh/my-topic`.
  */
 
+import { withScheme } from './ask-connection.ts';
+
 type ParsedAddress = { readonly url: URL; readonly fault?: never } | { readonly url?: never; readonly fault: string };
 
 /** Matches a plain host name or IP address. A URL's host can hold quotation marks and braces, which curl would act on. */
@@ -18,8 +20,11 @@ const NOT_AN_ADDRESS = { fault: 'enter an address such as https://ntfy.example.c
  * @param suggestedTopic is used if only a server is given
  */
 export function parseNtfyAddress(typed: string, suggestedTopic: string): ParsedAddress {
-  if (!/^https?:\/\/\S+$/i.test(typed) || !URL.canParse(typed)) return NOT_AN_ADDRESS;
-  const { origin, hostname, username, password, pathname, search, hash } = new URL(typed);
+  // One word, such as `my-topic`, is more likely a topic than a server.
+  if (TOPIC.test(typed)) return NOT_AN_ADDRESS;
+  const address = withScheme(typed);
+  if (!/^https?:\/\/[^\s,]+$/i.test(address) || !URL.canParse(address)) return NOT_AN_ADDRESS;
+  const { origin, hostname, username, password, pathname, search, hash } = new URL(address);
   if (!PLAIN_HOST.test(hostname)) return NOT_AN_ADDRESS;
   if (username !== '' || password !== '') return { fault: 'leave out the login; docs/report.md shows how to add it afterwards' };
   if (search !== '' || hash !== '') return { fault: 'leave out the part that begins with ? or #' };
