@@ -31,5 +31,5 @@ export function adviseOnOneAddress(
   const byHand = `Add one or two nodes to ${settingName(help, 'URL')}. If you pin certificates, add theirs to ${settingName(help, 'TLS_FINGERPRINT')}.`;
   if (origin === 'configuration file') return { text: `${risk} ${byHand}`, commands: [] };
   const lead = origin === 'environment' ? `${byHand} Or run setup` : 'Run setup again';
-  return { text: `${risk} ${lead}, which offers the other nodes:`, commands: [setupCommand()] };
+  return { text: `${risk} ${lead}, which offers the other nodes, or says how to add them:`, commands: [setupCommand()] };
 }

@@ -63,7 +63,7 @@ describe.runIf(hasLoopbackRange)('given one node', () => {
 
   test('it leaves out a node that presents another certificate than the cluster lists', async () => {
     demo.nodes[1].listed.fingerprint = OTHER_PIN;
-    expect(await offer()).toMatchObject(savedWith(0, 2));
+    expect(await offer()).toMatchObject({ ...savedWith(0, 2), warnings: [expect.stringContaining('another certificate')] });
   });
 
   test("it leaves out an address that leads to another node, although that one's certificate is pinned", async () => {
@@ -130,9 +130,29 @@ describe.runIf(hasLoopbackRange)('given one node', () => {
     expect(await offer(withName)).toMatchObject({ urls: savedWith(0, 1, 2).urls, pins: undefined });
   });
 
-  test('it offers nothing if certificates are not verified', async () => {
+  test('through a VPN, it names each address that it tried, why that failed, and what to type', async () => {
+    const tried = [1, 2].map((index) => {
+      demo.world.nodes[index].ip = `127.0.0.1${index}`;
+      demo.nodes[index].listed.subject = `/CN=127.0.0.2${index}`;
+      return [1, 2].map((kind) => expect.stringMatching(`pve${index + 1} .*https://127.0.0.${kind}${index}:\\d+.*ECONNREFUSED`));
+    });
+    const { warnings, stepsLeft } = await offer();
+    expect(warnings.join('\n').split('\n').slice(1)).toEqual(tried.flat());
+    expect(stepsLeft).toEqual([expect.stringContaining(`${demo.url},https://OTHER_NODE:`)]);
+  });
+
+  test("behind a proxy, it advises an address for each node, and doesn't suggest balancing", async () => {
+    const { stepsLeft } = await offer({ PROXMOX_HEADERS: 'X-Gate: open' });
+    expect(stepsLeft).toEqual([expect.stringMatching(/^(?!.*balanc).*docs\/reverse-proxy\.md/)]);
+  });
+
+  test('it offers nothing if certificates are not verified, and says so', async () => {
     const unverified = { PROXMOX_TLS_FINGERPRINT: undefined, PROXMOX_VERIFY_TLS: 'false' };
-    expect(await offer(unverified)).toMatchObject({ urls: [demo.url], questions: [] });
+    expect(await offer(unverified)).toMatchObject({
+      urls: [demo.url],
+      questions: [],
+      warnings: [expect.stringContaining('PROXMOX_VERIFY_TLS')],
+    });
   });
 
   test('it asks nothing if there are two addresses already', async () => {
