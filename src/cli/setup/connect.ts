@@ -54,7 +54,6 @@ export async function connect(ui: Dialog, expectedTarget: SetupTarget, options: 
       return connected;
     }
 
-    ui.warn(testResult.reasons.join('; '));
     switch (await askNextStep(ui, target, testResult)) {
       case 'skip':
         throw new Skipped();
@@ -111,6 +110,7 @@ export async function testAnswers(
     return await verifyConnection(ui, await loadAnswers(target, variables, saved));
   } catch (thrown) {
     if (!(thrown instanceof ConfigErrors)) throw thrown;
+    ui.warn(thrown.message);
     return { exit: EXIT.usage, reasons: [thrown.message] };
   }
 }

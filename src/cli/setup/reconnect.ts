@@ -108,7 +108,6 @@ async function askForReplacement(ui: Dialog, target: SetupTarget, variables: Env
  * declined to enter one.
  */
 function askNextStep(ui: Dialog, testResult: ConnectionTestResult, hasKeptSecret: boolean): Promise<Step> {
-  ui.warn(testResult.reasons.join('; '));
   const needsSecret = testResult.isRefused === true && !hasKeptSecret;
   return ui.choose<Step>(
     'The check found problems. What next?',
