@@ -46,6 +46,14 @@ export class Skipped extends Error {
 /** The choice that leads to {@link Skipped}. */
 export const SKIP = { value: 'skip', label: 'Skip this step' } as const;
 
+/** Asks about an extra, once the rest of the setup is done. Ctrl-C counts as no. */
+export function confirmOrDecline(ui: Dialog, question: string, defaultAnswer: boolean): Promise<boolean> {
+  return ui.confirm(question, defaultAnswer).catch((thrown: unknown) => {
+    if (!(thrown instanceof Cancelled)) throw thrown;
+    return false;
+  });
+}
+
 export function terminalDialog(): Dialog {
   return {
     intro: (title) => clack.intro(title),

@@ -8,7 +8,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { backupAndWrite, readIfExists } from '../clients/backup-and-write.ts';
 import { UnusableFile } from '../replace-file.ts';
-import { Cancelled, type Dialog } from './dialog.ts';
+import { Cancelled, confirmOrDecline, type Dialog } from './dialog.ts';
 import { parseNtfyAddress } from './ntfy-address.ts';
 import { restrictToOwner } from './protect-file.ts';
 import { REPORT_HOUR, type ReportJob } from './schedule.ts';
@@ -21,10 +21,7 @@ const FAIL_ON_REDIRECT = ['location', 'max-redirs = 0'];
 export async function wantsDailyReport(ui: Dialog, { addressFile }: ReportJob): Promise<boolean> {
   if (existsSync(addressFile)) return true;
   const question = `Do you want a daily check at ${REPORT_HOUR}:00, with a message on your phone if something has changed? It uses the ntfy app.`;
-  return ui.confirm(question, false).catch((thrown: unknown) => {
-    if (!(thrown instanceof Cancelled)) throw thrown;
-    return false;
-  });
+  return confirmOrDecline(ui, question, false);
 }
 
 /**

@@ -3,7 +3,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ConfigErrors } from '../../config/config-error.ts';
 import { loadSettings } from '../../config/load-settings.ts';
-import type { Settings } from '../../config/settings.ts';
 import { isSet } from '../../config/variables.ts';
 import { absoluteForClient } from '../configure-client.ts';
 import { UnusableFile } from '../replace-file.ts';
@@ -14,17 +13,23 @@ import { offerOtherNodes } from './offer-other-nodes.ts';
 import { describeConnection, reconnect, warnOfReplacement } from './reconnect.ts';
 import { readSettingsFile, type SettingsFile, savedAnswers } from './settings-file.ts';
 import { CLUSTER, SERVER, SERVER_ALONE, type SetupTarget } from './setup-targets.ts';
+import { isUnfinished, markUnfinished } from './unfinished.ts';
 import { isWorking } from './verify.ts';
 import { askAndWriteSettings, writeSettings } from './write-settings.ts';
+
+const BACKUPS_BY_LOGS =
+  "This token can't list backups, so they are judged by their tasks' logs. If one is deleted outside Proxmox VE, you hear of it only if it was on a Backup Server that you connect too.";
 
 export interface SavedSetup extends Pick<Connected, 'stepsLeft'> {
   /** The settings file, as a client's entry names it. */
   readonly file: string;
   /** The main connection: the cluster, or a backup server that is used alone. */
   readonly target: SetupTarget;
-  /** What this run did to the saved connections. */
+  /** What this run did to the saved connections. They also count as `new` if the run that first saved them was interrupted. */
   readonly change: 'new' | 'updated' | 'none';
-  /** True unless the connections were seen to work as they are saved. */
+  /** Whether the main connection was seen to work as it is saved. */
+  readonly works: boolean;
+  /** True unless all connections were seen to work as they are saved. */
   readonly needsTest: boolean;
 }
 
@@ -44,12 +49,15 @@ export async function setUpConnections(ui: Dialog, file: string): Promise<SavedS
 
 async function setUpNew(ui: Dialog, suggestedFile: string, saved: SettingsFile | undefined): Promise<SavedSetup | undefined> {
   const connected = await connect(ui, CLUSTER, { saved });
+  if (connected.checked?.judgesBackupsByLogs === true) ui.info(BACKUPS_BY_LOGS);
   const { target, variables, checked, stepsLeft } = await offerOtherNodes(ui, connected, saved);
   // The cluster is saved first, so that nothing that happens with the backup server can lose it.
   const file = await askAndWriteSettings(ui, suggestedFile, target.product, variables, checked);
   if (file === undefined) return undefined;
+  await markUnfinished(file);
   await offerBackupServer(ui, checked?.storages ?? [], file);
-  return { file, target, change: 'new', needsTest: !isWorking(checked), stepsLeft };
+  const works = isWorking(checked);
+  return { file, target, change: 'new', works, needsTest: !works, stepsLeft };
 }
 
 /** Goes through the saved connections. Returns undefined if there are none, or if the user wants another. */
@@ -61,20 +69,22 @@ async function reviewSavedConnections(ui: Dialog, file: string, saved: SettingsF
   if (connected === undefined) return undefined;
   const kept = await saveChanges(ui, saved, await offerOtherNodes(ui, connected, saved, { isPreselected: false }));
 
+  const isNew = isUnfinished(file);
   let serverWorks = true;
   if (target === CLUSTER && isSaved(SERVER)) serverWorks = await reviewSavedBackupServer(ui, saved);
-  else await offerBackupServer(ui, connected.checked?.storages ?? [], file, { isPreselected: false });
+  else await offerBackupServer(ui, connected.checked?.storages ?? [], file, { isPreselected: isNew });
 
   const { text } = await readSettingsFile(file);
   const change = text === saved.text ? 'none' : 'updated';
-  return { file, target, change, needsTest: !isWorking(kept?.checked) || !serverWorks, stepsLeft: kept?.stepsLeft };
+  const works = isWorking(kept?.checked);
+  return { file, target, change: isNew ? 'new' : change, works, needsTest: !works || !serverWorks, stepsLeft: kept?.stepsLeft };
 }
 
 /** Offers to keep the connections of a configuration file, which setup neither tests nor edits. */
 async function offerConfigFile(ui: Dialog, file: string, saved: SettingsFile): Promise<SavedSetup | undefined> {
   if (!isSet(saved.env['PROXMOX_CONFIG'])) return undefined;
   const isKept = await ui.confirm('Keep the connections in the file that PROXMOX_CONFIG names? To change them, edit that file.');
-  if (isKept) return { file, target: CLUSTER, change: 'none', needsTest: true };
+  if (isKept) return { file, target: CLUSTER, change: 'none', works: false, needsTest: true };
   warnOfReplacement(ui, CLUSTER);
   return undefined;
 }
@@ -103,14 +113,14 @@ async function saveChanges(ui: Dialog, saved: SettingsFile, connected: Connected
 
 /**
  * Loads the whole settings file as the server will, because testing a connection doesn't cover the other settings. Returns
- * its errors and warnings, and the settings unless there is an error.
+ * its errors and warnings.
  */
-export async function loadSavedFile(file: string): Promise<{ settings?: Settings; problems: readonly string[] }> {
+export async function loadSavedFile(file: string): Promise<{ isValid: boolean; problems: readonly string[] }> {
   try {
-    const settings = await loadSettings({ env: {}, flags: { envFile: file } });
-    return { settings, problems: settings.warnings };
+    const { warnings } = await loadSettings({ env: {}, flags: { envFile: file } });
+    return { isValid: true, problems: warnings };
   } catch (thrown) {
     if (!(thrown instanceof ConfigErrors)) throw thrown;
-    return { problems: [`Correct ${file}, or the server won't start. ${thrown.message}`] };
+    return { isValid: false, problems: [`Correct ${file}, or the server won't start. ${thrown.message}`] };
   }
 }

@@ -9,6 +9,7 @@ import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { liftTimeLimits } from '../../../test/support/lift-time-limits.ts';
 import { hasLoopbackRange, startReachableNodes } from '../../../test/support/reachable-nodes.ts';
+import { runCliInProcess } from '../../../test/support/run-cli.ts';
 import { BACKUP_SERVER } from '../../config/products.ts';
 import { ownLaunch } from '../installation.ts';
 import { Cancelled } from './dialog.ts';
@@ -53,6 +54,7 @@ beforeEach(() => {
   for (const name of ['HOME', 'USERPROFILE', 'APPDATA', 'LOCALAPPDATA', 'XDG_CONFIG_HOME', 'PATH']) vi.stubEnv(name, home);
   for (const name of ['CLAUDE_CONFIG_DIR', 'CODEX_HOME', 'COPILOT_HOME', 'GEMINI_CLI_HOME', 'LMSTUDIO_HOME'])
     vi.stubEnv(name, undefined);
+  for (const name of ['STATE_DIRECTORY', 'DISPLAY', 'WAYLAND_DISPLAY', 'BROWSER', 'SSH_CONNECTION']) vi.stubEnv(name, undefined);
   vi.spyOn(process, 'cwd').mockReturnValue(home);
   vi.spyOn(process.stdout, 'write').mockReturnValue(true);
   save('.config/secret', server.token('auditor').secret);
@@ -66,9 +68,9 @@ afterEach(() => {
 async function visit(settings: string, answers = {}) {
   save(FILE, settings);
   const requestsBefore = demo.requests.length;
-  let questions = 0;
+  const questions: [string, unknown][] = [];
   const answer = async (message: string, preselected: unknown) => {
-    if (++questions > 30) expect.unreachable(`setup keeps asking: ${message}`);
+    if (questions.push([message, preselected]) > 30) expect.unreachable(`setup keeps asking: ${message}`);
     const given = Object.entries(answers).find(([start]) => message.startsWith(start))?.[1] ?? preselected;
     return typeof given === 'function' ? given(print.mock.calls.join()) : given;
   };
@@ -89,6 +91,9 @@ async function visit(settings: string, answers = {}) {
     blocks: show.mock.calls.map(([, lines]) => lines),
     printed: print.mock.calls.join(),
     steps,
+    firstLook: show.mock.calls.find(([title]) => title === 'How the cluster is doing:')?.[1],
+    /** What Enter means at the question that begins so. Undefined if it wasn't asked. */
+    preselected: (start: string) => questions.find(([message]) => message.startsWith(start))?.[1],
   };
 }
 
@@ -355,10 +360,6 @@ test.each([
   expect(printed).toMatch(new RegExp(`replaces .*${page}`));
 });
 
-test('if no other node can be reached, adding one is left to do', async () => {
-  expect((await visit(cluster())).steps).toContainEqual(expect.stringContaining('"Change the URL"'));
-});
-
 test.runIf(hasLoopbackRange)('a new setup adds the other nodes on Enter, and a saved one only on a yes', async () => {
   const { nodes, url, fingerprint, close, ...company } = await startReachableNodes();
   onTestFinished(close);
@@ -366,7 +367,7 @@ test.runIf(hasLoopbackRange)('a new setup adds the other nodes on Enter, and a s
   const allUrls = `PROXMOX_URL=${nodes.map((node) => node.url).join()}\n`;
   const first = await visit('', { ...NEW_CLUSTER, 'Where is the cluster': url, "The token's secret": secret });
   expect(first.settings).toContain(allUrls);
-  expect(first.blocks.at(-1).join(' ')).toMatch(/tank.*degraded/);
+  expect(first.firstLook.join(' ')).toMatch(/2 critical problems and 3 warnings.*degraded: pve1 tank/);
 
   const saved = cluster({ url, secret, pin: fingerprint });
   expect((await visit(saved)).settings).toBe(saved);
@@ -381,7 +382,7 @@ test('what is left to do comes last, after the entry for the scheduler', async (
 });
 
 test("a connection that wasn't seen to work gets no first look", async () => {
-  expect((await visit(UNTESTED)).shown).not.toContain('first look');
+  expect((await visit(UNTESTED)).firstLook).toBeUndefined();
 });
 
 test('it ends with the command for a report today, even without a daily one', async () => {
@@ -437,4 +438,99 @@ test.each([
 test('the command for a report names a settings file that is not the usual one', async () => {
   const { blocks } = await visit('', { ...NEW_CLUSTER, 'Where should the settings': '~/other.env' });
   expect(blocks).toContainEqual([expect.stringMatching(/ report .* --settings \S*other\.env/)]);
+});
+
+const cancel = () => Promise.reject(new Cancelled());
+const countIn = (text: string, part: string) => text.split(part).length - 1;
+/** What setup has printed past the dialogue. */
+const written = () => process.stdout.write.mock.calls.join();
+
+describe.each([
+  ['a new connection', '', NEW_CLUSTER, 'The check failed'],
+  ['a saved connection', cluster({ secret: OLD_SECRET }), {}, 'The check found'],
+])('%s', (_, settings, answers, nextQuestion) => {
+  test('is told once that its secret was refused, with no certificate or variable', async () => {
+    const { printed } = await visit(settings, { ...answers, "The token's secret": OLD_SECRET, [nextQuestion]: cancel });
+    expect([countIn(printed, 'refused the token'), written(), printed.includes('PROXMOX_')]).toEqual([1, '', false]);
+  });
+});
+
+test("a token's problem is named once", async () => {
+  const { printed } = await visit(cluster({ secret: limited.secret }).replace(token.id, limited.id));
+  expect(countIn(printed + written(), "can't see all of")).toBe(1);
+});
+
+test.each([
+  ['a cluster', `${cluster({ pin: '' })}PROXMOX_VERIFY_TLS=false\n`, 1],
+  ['a backup server', `${backupServer('')}PBS_VERIFY_TLS=false\n`, 1],
+  ['neither', cluster() + backupServer(), 0],
+])("with verification off for %s, setup gives check's warning", async (_, settings, count) => {
+  expect(countIn((await visit(settings)).printed, 'TLS is NOT verified')).toBe(count);
+});
+
+test('only a new connection is told that its backups are judged by logs', async () => {
+  const runs = [await visit('', NEW_CLUSTER), await visit(cluster())];
+  expect(runs.map(({ printed }) => printed.includes('judged by'))).toEqual([true, false]);
+});
+
+test.each(['The cluster uses a Proxmox Backup Server', 'Configure a client?'])(
+  'after Ctrl+C at "%s", the next run goes on as a first one, and the one after it does not',
+  async (question) => {
+    save('.cursor/mcp.json', '{}');
+    const { settings } = await visit('', { ...NEW_CLUSTER, [question]: cancel });
+    const decline = { 'The cluster uses a Proxmox Backup Server': 'none', 'Configure a client?': 'none' };
+    const runs = [await visit(settings, decline), await visit(settings, decline)];
+    expect(
+      runs.map(({ preselected, printed }) => [...Object.keys(decline).map(preselected), printed.includes('HEALTH_SKIP')]),
+    ).toEqual([
+      ['0', 'cursor', true],
+      ['none', 'none', false],
+    ]);
+  },
+);
+
+test("a daily report whose address was saved earlier isn't left to do", async () => {
+  const { steps } = await visit(UNTESTED);
+  save('.config/mcp-proxmox.curl', 'url = http://127.0.0.1:1/lab\n');
+  expect(await visit(UNTESTED)).toMatchObject({ steps, shown: expect.stringContaining('--remind') });
+});
+
+test.each([
+  ['none', false],
+  ['cursor', true],
+])('with the client %s, it ends with a question for the assistant: %s', async (client, hasQuestion) => {
+  expect((await visit(UNTESTED, { 'Configure a client?': client })).printed.includes('ask your assistant')).toBe(hasQuestion);
+});
+
+describe('at the end', () => {
+  beforeEach(() => save('.config/limits.json', '{}'));
+
+  test('the first look leaves out a finding that the owner has accepted', async () => {
+    const namesPool = async () => /degraded/.test((await visit(cluster())).firstLook.join());
+    expect(await namesPool()).toBe(true);
+    await runCliInProcess(['accept', 'D03', '--reason', 'a disk is ordered', '--yes', '--settings', join(home, FILE)], {
+      HOME: home,
+    });
+    vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+    expect(await namesPool()).toBe(false);
+  });
+
+  test("a backup server that is off doesn't cost the cluster its first look", async () => {
+    expect((await visit(cluster() + backupServer().replace(server.url, CLOSED_URL))).firstLook).toBeDefined();
+  });
+
+  test.runIf(process.platform === 'linux').each([
+    ['a desktop', 'DISPLAY', 'xdg-open', cluster(), true],
+    ['a desktop, and a backup server alone', 'WAYLAND_DISPLAY', 'xdg-open', backupServer(), true],
+    ['a remote editor', 'BROWSER', 'xdg-open', cluster(), true],
+    ['no desktop', 'SSH_CONNECTION', 'xdg-open', cluster(), false],
+    ['no opener', 'DISPLAY', 'other', cluster(), false],
+    ['a cluster that is down', 'DISPLAY', 'xdg-open', cluster({ url: CLOSED_URL }), false],
+  ])('with %s, the dashboard is offered or not', async (_, variable, program, settings, isOffered) => {
+    vi.stubEnv(variable, 'set');
+    save(program, '');
+    const { preselected } = await visit(settings, { 'Open the dashboard': cancel });
+    // After a finished setup, Enter wakes no disk.
+    expect(preselected('Open the dashboard')).toBe(isOffered ? false : undefined);
+  });
 });

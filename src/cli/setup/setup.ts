@@ -1,17 +1,23 @@
+import { existsSync } from 'node:fs';
 import { resolvePath } from '../../config/read-file.ts';
 import { ownCommand, ownWord } from '../../util/words/own-command.ts';
+import { hasBrowser } from '../browser.ts';
 import { DEFAULT_ENV_FILE } from '../clients/entry.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { isVersionedPath, ownLaunch } from '../installation.ts';
+import { openOneCluster, runView } from '../view.ts';
 import { configureClients } from './configure-clients.ts';
-import { Cancelled, type Dialog, terminalDialog } from './dialog.ts';
+import { Cancelled, confirmOrDecline, type Dialog, terminalDialog } from './dialog.ts';
+import { showFirstLook } from './first-look.ts';
 import { offerMessages, wantsDailyReport } from './offer-messages.ts';
 import { findOtherEntries, type OtherEntry } from './other-entries.ts';
 import { type ConfiguredClient, renewClients } from './renew-clients.ts';
 import { formatTestCommand, type Machine, reportJob, scheduleSteps, thisMachine } from './schedule.ts';
 import { loadSavedFile, type SavedSetup, setUpConnections } from './set-up-connections.ts';
 import { CLUSTER } from './setup-targets.ts';
-import { showWorstFinding } from './show-worst-finding.ts';
+import { markFinished } from './unfinished.ts';
+
+const DASHBOARD_QUESTION = 'Open the dashboard in your browser? It runs the full check, which wakes sleeping disks.';
 
 /**
  * `mcp-proxmox setup`: an interactive wizard that takes the user from a URL to a configured client. It shows every change and asks
@@ -30,7 +36,7 @@ export async function runSetup(settingsFile: string = DEFAULT_ENV_FILE): Promise
     return await runWizard(ui, settingsFile);
   } catch (thrown) {
     if (!(thrown instanceof Cancelled)) throw thrown;
-    ui.outro('Stopped. Nothing more was written.');
+    ui.outro('Stopped. Nothing more was written. To go on, run setup again.');
     return EXIT.failed;
   }
 }
@@ -48,9 +54,11 @@ export async function runWizard(ui: Dialog, suggestedFile: string): Promise<Exit
   const otherEntries = await findOtherEntries(file);
   for (const { description } of otherEntries.filter(({ isBroken }) => !isBroken)) ui.info(description);
   showAdvice(ui, setup);
-  const { settings, problems } = await loadSavedFile(file);
+  await markFinished(file);
+  const { isValid, problems } = await loadSavedFile(file);
   const steps = [...listRemainingSteps(setup, clients, otherEntries, newClientSteps), ...problems];
-  const machine = thisMachine(resolvePath(file, process.cwd()));
+  const path = resolvePath(file, process.cwd());
+  const machine = thisMachine(path);
   if (machine === undefined)
     ui.info('The image has no scheduler. For a daily report, schedule it on the host: see docs/report.md.');
   else {
@@ -58,9 +66,15 @@ export async function runWizard(ui: Dialog, suggestedFile: string): Promise<Exit
     ui.show('For a report now, run this and open report.html:', [commandFor('report --out report.html', file)]);
   }
   if (steps.length > 0) ui.show('Left to do:', steps);
-  if (settings !== undefined && target === CLUSTER && !setup.needsTest) await showWorstFinding(ui, settings);
-  ui.outro(`Then ask your assistant: ${target === CLUSTER ? 'how is my cluster doing?' : 'how are my backups doing?'}`);
-  return EXIT.ok;
+
+  const canLook = isValid && setup.works;
+  // The settings are opened as for `view`, so that both leave out the same accepted findings.
+  if (canLook && target === CLUSTER) await showFirstLook(ui, (await openOneCluster({ settings: path }, ui.warn)).settings);
+  const wantsDashboard = canLook && hasBrowser() && (await confirmOrDecline(ui, DASHBOARD_QUESTION, setup.change === 'new'));
+  const hasClient = clients.length > 0 || newClientSteps !== undefined;
+  const question = target === CLUSTER ? 'how is my cluster doing?' : 'how are my backups doing?';
+  ui.outro(hasClient ? `Then ask your assistant: ${question}` : 'Setup has finished.');
+  return wantsDashboard ? runView({ settings: path, port: '0', open: true }) : EXIT.ok;
 }
 
 function showAdvice(ui: Dialog, { file, target, change }: SavedSetup): void {
@@ -113,9 +127,13 @@ function listRemainingSteps(
   return [...new Set(steps), ...newClientSteps];
 }
 
-/** Offers the daily report, and shows how to schedule it. Returns whether the user wants it. */
+/**
+ * Offers the daily report, and shows how to schedule it. Returns whether that is known to be left to do: a user whose address
+ * was saved earlier has probably done it.
+ */
 async function offerDailyReport(ui: Dialog, machine: Machine): Promise<boolean> {
   const job = reportJob(machine);
+  const isNew = !existsSync(job.addressFile);
   if (!(await wantsDailyReport(ui, job))) {
     ui.info('For a daily report later, run setup again. For mail or Gotify, see docs/report.md.');
     return false;
@@ -123,5 +141,5 @@ async function offerDailyReport(ui: Dialog, machine: Machine): Promise<boolean> 
   const isTested = await offerMessages(ui, job);
   for (const { title, lines } of scheduleSteps(machine, job)) ui.show(title, lines);
   if (!isTested) ui.show('To send a test message (for mail or Gotify, see docs/report.md):', [formatTestCommand(machine, job)]);
-  return true;
+  return isNew;
 }

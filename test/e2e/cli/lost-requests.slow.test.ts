@@ -74,12 +74,7 @@ const READS_DISKS = {
   setup: async () => {
     const terminal = openTerminal([process.execPath, PROGRAM, 'setup'], { HOME }, HOME);
     onTestFinished(terminal.kill);
-    for (const question of [
-      'Use the saved connection',
-      /What next\?|The connection works/,
-      'Configure a client?',
-      'on your phone',
-    ]) {
+    for (const question of ['Use the saved connection', 'What next?', 'Connect it?', 'Configure a client?', 'on your phone']) {
       await terminal.expect(question);
       terminal.type(ENTER);
     }

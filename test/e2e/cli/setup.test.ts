@@ -124,9 +124,9 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     await t.expect(`SHA-256      ${demo.fingerprint}`);
     await pinIt(t);
     await giveToken(t, 'auditor');
-    await t.expect("judged by their tasks' logs");
     await t.expect('pveum role add MCPLogView');
     await t.expect('token is set up correctly');
+    await t.expect("judged by their tasks' logs");
     await t.expect('Where should the settings be saved?');
     expect(existsSync(join(home, '.config'))).toBe(false);
     t.type(ENTER);
@@ -209,6 +209,35 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     expect(JSON.parse(health.stdout).findings).toContainEqual(expect.objectContaining({ id: 'PBS-V01' }));
   });
 
+  it('ends with the worst alarms, and opens the dashboard', async () => {
+    const bin = join(home, 'bin');
+    mkdirSync(bin);
+    writeFileSync(join(bin, 'xdg-open'), '#!/bin/sh\necho "$1" > "$HOME/opened"\n', { mode: 0o755 });
+    const t = openTerminal(
+      [process.execPath, `${DIST}mcp-proxmox.mjs`, 'setup'],
+      { HOME: home, PATH: `${bin}:${PATH}`, DISPLAY: ':0' },
+      home,
+    );
+    session = t;
+    await giveUrl(t);
+    await pinIt(t);
+    await giveToken(t, 'auditor');
+    for (const question of ['be saved?', 'Ceph. Add', 'SDN. Add', 'Write it?', 'Connect it?', 'a client?', 'on your phone']) {
+      await t.expect(question);
+      t.type(question === 'Connect it?' ? DOWN + ENTER : ENTER);
+    }
+    await t.expect(/critical +ZFS pool degraded: pve1 tank/);
+    await t.expect(/Open the dashboard.*wakes/);
+    t.type(ENTER);
+    await t.expect('Ctrl+C stops');
+    await expect.poll(() => readFileSync(join(home, 'opened'), 'utf8')).toMatch(/^http:.*\n/);
+    const page = await fetch(readFileSync(join(home, 'opened'), 'utf8').trim());
+    const reply = await fetch(`${page.url}call`, { method: 'POST', body: JSON.stringify({ tool: 'check_health' }) });
+    expect((await reply.json()).answer.details.what).toContain('Disk failing');
+    t.type(CTRL_C);
+    expect(await t.ended).toBe(0);
+  });
+
   it('saves to the file that --settings names', async () => {
     const t = start('--settings', 'lab.env');
     await setUpBackupServer(t);
@@ -289,7 +318,7 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     t.type(`a password${ENTER}`);
     await t.expect('is not a token secret');
     t.type(`0badc0de-0000-4000-8000-00000badc0de${ENTER}`);
-    await t.expect('token refused');
+    await t.expect('refused the token');
     await t.expect('The check failed');
     t.type(DOWN + ENTER);
     await giveToken(t, 'auditor');
@@ -300,7 +329,8 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     t.type('n');
     await t.expect('Nothing was written.');
     expect(await t.ended).toBe(0);
-    expect(readdirSync(home)).toEqual([]);
+    // The test of the connection has looked for lost requests in the state folder.
+    expect(readdirSync(home, { recursive: true }).sort()).toEqual(['.local', '.local/state', '.local/state/mcp-proxmox']);
     expect(t.raw()).not.toContain('0badc0de');
   });
 
