@@ -14,7 +14,7 @@ function markerOf(settingsFile: string): string {
 
 /** @throws UnusableFile */
 export function markUnfinished(settingsFile: string): Promise<void> {
-  return replaceFile(markerOf(settingsFile), 'mcp-proxmox setup is not finished. Its next run goes on, and deletes this file.\n');
+  return replaceFile(markerOf(settingsFile), 'Setup is not finished. Its next run goes on, and deletes this file.\n');
 }
 
 export function isUnfinished(settingsFile: string): boolean {
