@@ -52,6 +52,24 @@ test.skipIf(process.platform === 'win32').each([
   expect(readdirSync(folder)).toEqual([]);
 });
 
+test.skipIf(process.platform === 'win32')(
+  'view waits for its request if its terminal is closed, and leaves no file',
+  async () => {
+    const { folder, env } = openState();
+    demo.faults.add({ kind: 'slow', match: POOLS, delayMs: 500 });
+    const before = demo.requests.length;
+    const child = spawn(process.execPath, [`${DIST}mcp-proxmox.mjs`, 'view', '--no-open'], { env });
+    onTestFinished(() => void child.kill('SIGKILL'));
+    const url = String(await once(child.stdout, 'data')).trim();
+    const body = JSON.stringify({ tool: 'check_health', args: { check: 'D03' } });
+    const reply = Promise.allSettled([fetch(`${url}call`, { method: 'POST', body })]);
+    await vi.waitUntil(() => demo.requests.slice(before).some(({ path }) => path === POOLS), { timeout: 150_000, interval: 5 });
+    child.kill('SIGHUP');
+    await Promise.all([once(child, 'exit'), reply]);
+    expect(readdirSync(folder)).toEqual([]);
+  },
+);
+
 test('after two broken requests, check fails until the command that it names has run', async () => {
   const { folder, env } = openState();
   demo.faults.add({ kind: 'reset', match: POOLS, times: 2 });
