@@ -25,8 +25,10 @@ export interface SavedSetup extends Pick<Connected, 'stepsLeft'> {
   readonly file: string;
   /** The main connection: the cluster, or a backup server that is used alone. */
   readonly target: SetupTarget;
-  /** What this run did to the saved connections. They also count as `new` if the run that first saved them was interrupted. */
+  /** What this run did to the saved connections. */
   readonly change: 'new' | 'updated' | 'none';
+  /** True if the connection is new, or the run that saved it was interrupted. */
+  readonly isFirstSetup: boolean;
   /** Whether the main connection was seen to work as it is saved. */
   readonly works: boolean;
   /** True unless all connections were seen to work as they are saved. */
@@ -54,10 +56,10 @@ async function setUpNew(ui: Dialog, suggestedFile: string, saved: SettingsFile |
   // The cluster is saved first, so that nothing that happens with the backup server can lose it.
   const file = await askAndWriteSettings(ui, suggestedFile, target.product, variables, checked);
   if (file === undefined) return undefined;
-  await markUnfinished(file);
+  await markUnfinished(ui, file);
   await offerBackupServer(ui, checked?.storages ?? [], file);
   const works = isWorking(checked);
-  return { file, target, change: 'new', works, needsTest: !works, stepsLeft };
+  return { file, target, change: 'new', isFirstSetup: true, works, needsTest: !works, stepsLeft };
 }
 
 /** Goes through the saved connections. Returns undefined if there are none, or if the user wants another. */
@@ -69,22 +71,22 @@ async function reviewSavedConnections(ui: Dialog, file: string, saved: SettingsF
   if (connected === undefined) return undefined;
   const kept = await saveChanges(ui, saved, await offerOtherNodes(ui, connected, saved, { isPreselected: false }));
 
-  const isNew = isUnfinished(file);
+  const isFirstSetup = isUnfinished(file);
   let serverWorks = true;
   if (target === CLUSTER && isSaved(SERVER)) serverWorks = await reviewSavedBackupServer(ui, saved);
-  else await offerBackupServer(ui, connected.checked?.storages ?? [], file, { isPreselected: isNew });
+  else await offerBackupServer(ui, connected.checked?.storages ?? [], file, { isPreselected: isFirstSetup });
 
   const { text } = await readSettingsFile(file);
   const change = text === saved.text ? 'none' : 'updated';
   const works = isWorking(kept?.checked);
-  return { file, target, change: isNew ? 'new' : change, works, needsTest: !works || !serverWorks, stepsLeft: kept?.stepsLeft };
+  return { file, target, change, isFirstSetup, works, needsTest: !works || !serverWorks, stepsLeft: kept?.stepsLeft };
 }
 
 /** Offers to keep the connections of a configuration file, which setup neither tests nor edits. */
 async function offerConfigFile(ui: Dialog, file: string, saved: SettingsFile): Promise<SavedSetup | undefined> {
   if (!isSet(saved.env['PROXMOX_CONFIG'])) return undefined;
   const isKept = await ui.confirm('Keep the connections in the file that PROXMOX_CONFIG names? To change them, edit that file.');
-  if (isKept) return { file, target: CLUSTER, change: 'none', works: false, needsTest: true };
+  if (isKept) return { file, target: CLUSTER, change: 'none', isFirstSetup: false, works: false, needsTest: true };
   warnOfReplacement(ui, CLUSTER);
   return undefined;
 }

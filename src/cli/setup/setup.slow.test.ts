@@ -489,6 +489,19 @@ test.each(['The cluster uses a Proxmox Backup Server', 'Configure a client?'])(
   },
 );
 
+test("a marker that can't be written or deleted costs a warning, and setup goes on", async () => {
+  // Unlike a read-only folder, a folder in the marker's place stops root too.
+  mkdirSync(join(home, `${FILE}.unfinished`), { recursive: true });
+  const { printed, firstLook } = await visit('', NEW_CLUSTER);
+  expect([countIn(printed, '.unfinished'), firstLook]).toEqual([2, expect.any(Array)]);
+});
+
+test('a marker left long ago hides no advice for a report and a client that were added by hand', async () => {
+  save(`${FILE}.unfinished`, '');
+  const { printed } = await visit(cluster({ secret: OLD_SECRET }), NEW_CLUSTER);
+  expect([printed.includes('check the paths'), printed.includes('after a restart')]).toEqual([true, true]);
+});
+
 test("a daily report whose address was saved earlier isn't left to do", async () => {
   const { steps } = await visit(UNTESTED);
   save('.config/mcp-proxmox.curl', 'url = http://127.0.0.1:1/lab\n');

@@ -50,11 +50,11 @@ export async function runWizard(ui: Dialog, suggestedFile: string): Promise<Exit
   }
   const { file, target } = setup;
   const clients = await renewClients(ui, file);
-  const newClientSteps = await configureClients(ui, file, { isPreselected: setup.change === 'new' && clients.length === 0 });
+  const newClientSteps = await configureClients(ui, file, { isPreselected: setup.isFirstSetup && clients.length === 0 });
   const otherEntries = await findOtherEntries(file);
   for (const { description } of otherEntries.filter(({ isBroken }) => !isBroken)) ui.info(description);
   showAdvice(ui, setup);
-  await markFinished(file);
+  await markFinished(ui, file);
   const { isValid, problems } = await loadSavedFile(file);
   const steps = [...listRemainingSteps(setup, clients, otherEntries, newClientSteps), ...problems];
   const path = resolvePath(file, process.cwd());
@@ -70,16 +70,15 @@ export async function runWizard(ui: Dialog, suggestedFile: string): Promise<Exit
   const canLook = isValid && setup.works;
   // The settings are opened as for `view`, so that both leave out the same accepted findings.
   if (canLook && target === CLUSTER) await showFirstLook(ui, (await openOneCluster({ settings: path }, ui.warn)).settings);
-  const wantsDashboard = canLook && hasBrowser() && (await confirmOrDecline(ui, DASHBOARD_QUESTION, setup.change === 'new'));
+  const wantsDashboard = canLook && hasBrowser() && (await confirmOrDecline(ui, DASHBOARD_QUESTION, setup.isFirstSetup));
   const hasClient = clients.length > 0 || newClientSteps !== undefined;
   const question = target === CLUSTER ? 'how is my cluster doing?' : 'how are my backups doing?';
   ui.outro(hasClient ? `Then ask your assistant: ${question}` : 'Setup has finished.');
   return wantsDashboard ? runView({ settings: path, port: '0', open: true }) : EXIT.ok;
 }
 
-function showAdvice(ui: Dialog, { file, target, change }: SavedSetup): void {
-  const isNew = change === 'new';
-  if (isNew && target === CLUSTER)
+function showAdvice(ui: Dialog, { file, target, change, isFirstSetup }: SavedSetup): void {
+  if (isFirstSetup && target === CLUSTER)
     ui.info(
       'Health checks can wake sleeping disks: they read SMART values and list what is on storages, and the overview lists storages too. ' +
         `To switch that off, add PROXMOX_HEALTH_SKIP=smart,storage-content to ${file}. ` +
@@ -89,7 +88,7 @@ function showAdvice(ui: Dialog, { file, target, change }: SavedSetup): void {
     ui.warn(
       'The path of Node.js contains its version. After an upgrade, run setup again, or clients and the daily report will stop working.',
     );
-  if (!isNew) ui.info(`If you have scheduled the daily report, check the paths in its command. ${adviseOnPaths()}`);
+  if (change !== 'new') ui.info(`If you have scheduled the daily report, check the paths in its command. ${adviseOnPaths()}`);
   if (change === 'updated') ui.info('A running client or service uses the new settings only after a restart.');
   const commands = [commandFor('view', file), commandFor('check', file)];
   ui.show('To see the cluster in your browser, or to test the connection and the token:', commands);
@@ -117,7 +116,8 @@ function listRemainingSteps(
   if (setup.needsTest) steps.push(`Not every connection is known to work. Test them with: ${commandFor('check', setup.file)}`);
   for (const { title, file, paths } of clients) {
     if (paths === 'unfixed') steps.push(`${title}: check its entry in ${file}. ${adviseOnPaths()}`);
-    else if (paths === 'renewed' || setup.change !== 'none') steps.push(`${title}: quit it and start it again.`);
+    else if (paths === 'renewed' || setup.change !== 'none' || setup.isFirstSetup)
+      steps.push(`${title}: quit it and start it again.`);
   }
   steps.push(...otherEntries.filter(({ isBroken }) => isBroken).map(({ description }) => description));
   if (clients.length + newClientSteps.length === 0) {
