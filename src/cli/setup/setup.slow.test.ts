@@ -528,6 +528,14 @@ describe('at the end', () => {
     expect(await namesPool()).toBe(false);
   });
 
+  test("a bad variable in the shell is named, and doesn't make a finished setup fail", async () => {
+    vi.stubEnv('PROXMOX_TIMEOUT', '30000');
+    vi.stubEnv('DISPLAY', ':0');
+    save('xdg-open', '');
+    const { printed, preselected } = await visit(cluster());
+    expect([printed, preselected('Open the dashboard')]).toEqual([expect.stringContaining('PROXMOX_TIMEOUT'), undefined]);
+  });
+
   test("a backup server that is off doesn't cost the cluster its first look", async () => {
     expect((await visit(cluster() + backupServer().replace(server.url, CLOSED_URL))).firstLook).toBeDefined();
   });

@@ -1,5 +1,7 @@
 import { existsSync } from 'node:fs';
+import { ConfigErrors } from '../../config/config-error.ts';
 import { resolvePath } from '../../config/read-file.ts';
+import type { Settings } from '../../config/settings.ts';
 import { ownCommand, ownWord } from '../../util/words/own-command.ts';
 import { hasBrowser } from '../browser.ts';
 import { DEFAULT_ENV_FILE } from '../clients/entry.ts';
@@ -67,14 +69,28 @@ export async function runWizard(ui: Dialog, suggestedFile: string): Promise<Exit
   }
   if (steps.length > 0) ui.show('Left to do:', steps);
 
-  const canLook = isValid && setup.works;
-  // The settings are opened as for `view`, so that both leave out the same accepted findings.
-  if (canLook && target === CLUSTER) await showFirstLook(ui, (await openOneCluster({ settings: path }, ui.warn)).settings);
-  const wantsDashboard = canLook && hasBrowser() && (await confirmOrDecline(ui, DASHBOARD_QUESTION, setup.isFirstSetup));
+  const settings = isValid && setup.works ? await openAsView(ui, path) : undefined;
+  if (settings !== undefined && target === CLUSTER) await showFirstLook(ui, settings);
+  const wantsDashboard =
+    settings !== undefined && hasBrowser() && (await confirmOrDecline(ui, DASHBOARD_QUESTION, setup.isFirstSetup));
   const hasClient = clients.length > 0 || newClientSteps !== undefined;
   const question = target === CLUSTER ? 'how is my cluster doing?' : 'how are my backups doing?';
   ui.outro(hasClient ? `Then ask your assistant: ${question}` : 'Setup has finished.');
   return wantsDashboard ? runView({ settings: path, port: '0', open: true }) : EXIT.ok;
+}
+
+/**
+ * Opens a valid settings file as `view` does, so that the first look leaves out the same accepted findings. That reads the
+ * shell's variables too. Returns undefined if one of them is unusable.
+ */
+async function openAsView(ui: Dialog, path: string): Promise<Settings | undefined> {
+  try {
+    return (await openOneCluster({ settings: path }, ui.warn)).settings;
+  } catch (thrown) {
+    if (!(thrown instanceof ConfigErrors)) throw thrown;
+    ui.warn(`Your settings file is fine, but commands won't start with this shell's variables. ${thrown.message}`);
+    return undefined;
+  }
 }
 
 function showAdvice(ui: Dialog, { file, target, change, isFirstSetup }: SavedSetup): void {
