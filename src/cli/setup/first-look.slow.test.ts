@@ -8,14 +8,14 @@ import { showFirstLook } from './first-look.ts';
 
 liftTimeLimits();
 
-async function look({ fault, company = true, ignore = [] } = {}) {
+async function look({ fault, company = true, ignore = [], skip } = {}) {
   const demo = await startDemoCluster({ authDelayMs: 0, company });
   const server = await startBackupServer(demo);
   onTestFinished(() => Promise.all([demo.close(), server.close()]));
   if (fault !== undefined) demo.faults.add(fault);
   const backupServers = new Map([['pbs', demoServerSettings(server)]]);
   const ui = { info: vi.fn(), warn: vi.fn(), show: vi.fn() };
-  await showFirstLook(ui, { ...settingsFor(demoClusterSettings(demo)), backupServers, health: { ignore, thresholds: {} } });
+  await showFirstLook(ui, { ...settingsFor(demoClusterSettings(demo)), backupServers, health: { ignore, skip, thresholds: {} } });
   const lines = ui.show.mock.calls[0]?.[1] ?? [];
   const alarms = lines.filter((line) => /^(?:critical|warning) {2}/.test(line));
   return { demo, server, ui, alarms, text: lines.join(' '), leftOut: lines.join(' ').split('Not checked: ')[1] };
@@ -42,6 +42,11 @@ test("it names what it left out, which the backup jobs aren't", async () => {
   const { alarms, leftOut } = await look();
   expect(alarms).toContainEqual(expect.stringContaining('Backup job'));
   expect(leftOut).toMatch(/^(?!.*job).*SMART.*backups on storages.*Backup Server/);
+});
+
+test('it also skips what the owner has switched off', async () => {
+  const asksAgents = ({ demo }) => demo.requests.some(({ path }) => path.includes('/agent/'));
+  expect([await look(), await look({ skip: ['agents'] })].map(asksAgents)).toEqual([true, false]);
 });
 
 test('an all-clear keeps its caveat', async () => {

@@ -455,6 +455,11 @@ describe.each([
   });
 });
 
+test("a saved value that can't be used is named before setup asks what to do", async () => {
+  const { printed } = await visit(cluster({ secret: 'a-password' }), { 'The check found': cancel });
+  expect(printed).toContain('PROXMOX_TOKEN_SECRET');
+});
+
 test("a token's problem is named once", async () => {
   const { printed } = await visit(cluster({ secret: limited.secret }).replace(token.id, limited.id));
   expect(countIn(printed + written(), "can't see all of")).toBe(1);
@@ -526,6 +531,11 @@ describe('at the end', () => {
     });
     vi.spyOn(process.stdout, 'write').mockReturnValue(true);
     expect(await namesPool()).toBe(false);
+  });
+
+  test("a bad line in the settings file isn't blamed on the shell", async () => {
+    const { printed, steps } = await visit(`${cluster()}PROXMOX_OUTPUT=xml\n`);
+    expect([printed, steps.join()].map((text) => text.includes('PROXMOX_OUTPUT'))).toEqual([false, true]);
   });
 
   test("a bad variable in the shell is named, and doesn't make a finished setup fail", async () => {

@@ -238,6 +238,39 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     expect(await t.ended).toBe(0);
   });
 
+  it('finishes the pending requests of its first look after Ctrl+C', async () => {
+    const t = start();
+    await giveUrl(t);
+    await pinIt(t);
+    await giveToken(t, 'auditor');
+    onTestFinished(demo.faults.add({ kind: 'slow', match: /\/disks\/zfs$/, delayMs: 1_000 }));
+    const before = demo.requests.length;
+    for (const question of ['be saved?', 'Ceph. Add', 'SDN. Add', 'Write it?', 'Connect it?', 'a client?', 'on your phone']) {
+      await t.expect(question);
+      t.type(question === 'Connect it?' ? DOWN + ENTER : ENTER);
+    }
+    await expect.poll(() => demo.requests.slice(before).some(({ path }) => path.endsWith('/disks/zfs'))).toBe(true);
+    t.type(CTRL_C);
+    await t.ended;
+    expect(readdirSync(join(home, '.local/state/mcp-proxmox'))).toEqual([]);
+  });
+
+  it('says to restart a client that was configured just before Ctrl+C', async () => {
+    const { id, secret } = server.token('auditor');
+    const file = join(home, 'lab.env');
+    const settings = `PBS_URL=${server.url}\nPBS_TOKEN_ID=${id}\nPBS_TOKEN_SECRET=${secret}\nPBS_TLS_FINGERPRINT=${server.fingerprint}\n`;
+    writeFileSync(file, settings, { mode: 0o600 });
+    writeFileSync(`${file}.unfinished`, '');
+    await runCli(['client-config', 'cursor', '--write', '--settings', file], { HOME: home, PATH });
+    const t = start('--settings', file);
+    for (const question of ['Use the saved', 'a client?', 'on your phone']) {
+      await t.expect(question);
+      t.type(ENTER);
+    }
+    await t.ended;
+    expect(t.text()).toContain('Cursor: quit it');
+  });
+
   it('saves to the file that --settings names', async () => {
     const t = start('--settings', 'lab.env');
     await setUpBackupServer(t);
