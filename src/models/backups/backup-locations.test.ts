@@ -74,3 +74,16 @@ test.each([
   ]);
   expect(backupLocations(cluster, 'n1', true).places.map((p) => [p.node, p.shared, p.isUnmounted])).toEqual(expected);
 });
+
+test("while the node that has a shared directory's disk is off, another node's empty folder doesn't stand for it", () => {
+  const usb = { type: 'storage', storage: 'usb', plugintype: 'dir', content: 'backup', shared: 1 };
+  const cluster = parseInventory([
+    { type: 'node', node: 'n1', status: 'offline' },
+    { type: 'node', node: 'n2', status: 'online', maxdisk: 100, disk: 50 },
+    { ...usb, node: 'n1', status: 'unknown' },
+    { ...usb, node: 'n2', status: 'available', maxdisk: 100, disk: 50 },
+  ]);
+  const { places, unreachable } = backupLocations(cluster, 'n1', true);
+  expect(places).toMatchObject([{ node: 'n2', shared: false, isUnmounted: false }]);
+  expect(unreachable).toMatchObject([{ where: { storage: 'usb' } }]);
+});

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
 import { openWorkers } from '../../../test/support/node-workers.ts';
+import { stubCall } from '../../../test/support/stub-call.ts';
+import { ApiError } from '../../api/errors.ts';
 import { createCall } from '../api/call.ts';
 import { readContent } from './ask-storage.ts';
 
@@ -30,4 +32,25 @@ test.each([
   await lab.pass(seconds);
   await expect(listThrough(lab, 'pve2')).rejects.toMatchObject({ isUnsent: true });
   expect(nodesAsked(lab)).toEqual(['pve1']);
+});
+
+test.each([
+  ['has its disk too', 900, ['n1', 'n2']],
+  ['has only a folder of its root file system', 100, ['n1']],
+])("if a node doesn't respond for a shared directory, and the other %s", async (_, maxdisk, expected) => {
+  const usb = { type: 'storage', storage: 'usb', plugintype: 'dir', status: 'available', shared: 1, disk: 50 };
+  const resources = [
+    ...['n1', 'n2'].map((node) => ({ type: 'node', node, status: 'online', maxdisk: 100, disk: 50 })),
+    { ...usb, node: 'n1', maxdisk: 900 },
+    { ...usb, node: 'n2', maxdisk },
+  ];
+  const asked = [];
+  const call = stubCall((path, { node }) => {
+    if (!path.endsWith('/content')) return path === '/cluster/resources' ? resources : [];
+    asked.push(node);
+    const outage = { node, what: `${node} is not responding`, next: '' };
+    return node === 'n1' ? new ApiError('node-unreachable', 'Connection refused', { outage }) : [];
+  });
+  await Promise.allSettled([readContent(call, { storage: 'usb', node: 'n1' }, {})]);
+  expect(asked).toEqual(expected);
 });
