@@ -237,7 +237,8 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
     // A job excludes this guest by name, so its finding is info, and has a row only in the data.
     const { viewData } = answers.get(keyOf(role, 'get_guest', { vmid: 310 })) ?? {};
     const { id, evidence } = z.object({ id: Cells, evidence: Cells }).parse(viewData?.['findings']);
-    expect(evidence[id.indexOf('PVE-B01')]).toBe('excluded from job weekly-rest; has no backup');
+    // Storage pbs-attic is disabled, so it wasn't read.
+    expect(evidence[id.indexOf('PVE-B01')]).toBe('excluded from job weekly-rest; no backup found in what could be read');
     expect(answer(role, 'get_guest', { vmid: 340 })).toContain("there may be a backup on a storage that couldn't be read");
   });
 

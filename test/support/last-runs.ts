@@ -7,7 +7,7 @@ import { NOW, task } from './health-facts.ts';
 export function historyOf(tasks, more = {}) {
   const recordOf = (one) => parseBackupLog({ lines: one.log.map((text, at) => ({ n: at + 1, text })), total: 0 }, one);
   const sources = {
-    ...{ now: NOW, guests: [], jobs: [], definitions: [], listedSince: new Map([['n1', 0]]) },
+    ...{ now: NOW, guests: [], jobs: [], definitions: [], listedSince: new Map([['n1', 0]]), unlistedNodes: [], unreadable: [] },
     tasks: tasks.toSorted(newestTaskFirst),
     records: new Map(tasks.filter(({ log }) => log).map((one) => [one.upid, recordOf(one)])),
     ...more,

@@ -89,3 +89,11 @@ test('a passed-through boot disk can be included', () => {
   const [found] = excluding('qemu', { scsi0: PASSED });
   expect(found?.change?.steps).toEqual(['ssh n1 qm set 100 --scsi0 /dev/disk/by-id/ata-A,size=500G,backup=1']);
 });
+
+test.each([
+  ['/tank/photos,mp=/photos,backup=1', [['info', true]]],
+  ['/tank/photos,mp=/photos', [['info', false]]],
+])('a bind mount %s: the finding says if the flag is ignored', (mp0, expected) => {
+  const found = excluding('lxc', { mp0 });
+  expect(found.map((finding) => [finding.severity, JSON.stringify(finding).includes('even with backup=1')])).toEqual(expected);
+});

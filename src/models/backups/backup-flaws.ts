@@ -32,6 +32,8 @@ export interface Flaw {
   readonly kind: FlawKind;
   /** The newest backup that has it. */
   readonly copy: BackupCopy;
+  /** True if that is the guest's newest backup. */
+  readonly isOfNewest: boolean;
   readonly text: string;
 }
 
@@ -91,15 +93,16 @@ export function findBackupFlaws(allCopies: readonly BackupCopy[], lock: string |
   const fatalFlaws = byKindAndStorage.map((alike) => {
     const [{ kind, why, copy: newestAffected }] = alike;
     const olderBackupsAre = `${counted(alike.length, 'older backup')} ${alike.length === 1 ? 'is' : 'are'}`;
-    const subject = newestAffected === copies[0] ? 'newest backup is' : olderBackupsAre;
-    return { kind, copy: newestAffected, text: `${subject} unusable: ${why} (${placeAndTime(newestAffected)})` };
+    const isOfNewest = newestAffected === copies[0];
+    const subject = isOfNewest ? 'newest backup is' : olderBackupsAre;
+    return { kind, copy: newestAffected, isOfNewest, text: `${subject} unusable: ${why} (${placeAndTime(newestAffected)})` };
   });
   const usableCopies = copies.filter((copy) => fatalFlawOf(copy, now) === undefined);
   return [...fatalFlaws, ...findShrinkage(usableCopies)];
 }
 
-export function describeBackupFlaws(allCopies: readonly BackupCopy[], now: number, lock?: string): readonly string[] {
-  return findBackupFlaws(allCopies, lock, now).map(({ text }) => text);
+export function describeFlaws(flaws: readonly Flaw[]): readonly string[] {
+  return flaws.map(({ text }) => text);
 }
 
 /** Compares the newest backup with the one before it on the same storage. */
@@ -109,7 +112,7 @@ function findShrinkage([newest, ...older]: readonly BackupCopy[]): readonly Flaw
   const hasShrunk = previousSize >= MIN_COMPARED_BYTES && newest.size * SHRINK_FACTOR <= previousSize;
   if (!hasShrunk) return [];
   const text = `newest backup has only ${formatBytes(newest.size)}, down from ${formatBytes(previousSize)} (${placeAndTime(newest)})`;
-  return [{ kind: 'shrunk', copy: newest, text }];
+  return [{ kind: 'shrunk', copy: newest, isOfNewest: true, text }];
 }
 
 function placeAndTime({ storage, time }: BackupCopy): string {

@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { backup, D, type Given, guest, H, job, judge, NOW, place } from '../../../test/support/backup-facts.ts';
 import { task } from '../../../test/support/health-facts.ts';
-import { NO_GAPS } from '../../api/reading.ts';
 import type { Backup } from '../../pve/storage/read-backups.ts';
 import { allowedAge } from '../../util/time/schedule.ts';
 import { whyUnusable } from './backup-flaws.ts';
@@ -9,7 +8,6 @@ import { coverageRank } from './coverage-issues.ts';
 import type { GuestRun } from './history/history.ts';
 import type { LeftOut } from './left-out.ts';
 import { NO_SERVER_BACKUPS } from './read-coverage.ts';
-import { undatedAmong } from './read-creation-times.ts';
 
 const lacking = (loss: LeftOut['loss']) => {
   const volumes = [{ key: 'scsi1' }];
@@ -214,7 +212,8 @@ describe('details', () => {
   test.each([
     ['nothing', 'covered', 'fresh'],
     ['some', 'incomplete', 'fresh'],
-    ['all', 'incomplete', 'none'],
+    // Only a log would show that the disks were excluded already when the backup was made.
+    ['all', 'incomplete', 'unseen'],
   ] as const)('a fresh backup that lacks %s of the data is %s', (loss, state, restorable) => {
     const c = judge(lacking(loss));
     expect([c.state, c.restorable, c.issues.length]).toEqual([state, restorable, loss === 'nothing' ? 0 : 1]);
@@ -232,8 +231,7 @@ describe('details', () => {
 
   test("if a guest's creation time timed out, only a backup since its start covers it", () => {
     const of = guest({ uptime: 5 * H });
-    const problems = [{ where: { node: 'pve1', vmid: 100 }, kind: 'timeout', message: 'No answer.' } as const];
-    const undated = undatedAmong([of], { ...NO_GAPS, data: new Map(), problems });
+    const undated = new Map([[100, NOW - of.uptime]]);
     expect([H, 10 * H].map((age) => judge({ of, undated, backups: [backup(age)] }).state)).toEqual(['covered', 'hidden']);
   });
 

@@ -10,18 +10,25 @@
  *     3, 4, 5, 6, 7, 8, 9            none                     too old, because they were nightly
  *     7, 14, 21                      none                     recent, because they are weekly
  *
+ * Pauses are taken only from a complete series: a storage's list of backups, or else a node's list of tasks. Logs are only
+ * sampled, so the time between two logged backups means nothing.
+ *
  * Times and ages are in seconds, and lists have the newest first.
  */
 
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
+import type { Task } from '../../pve/tasks/read-tasks.ts';
+import { isSameTimeOfDay, startedTogether } from '../../pve/tasks/streaks.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { allowedAge, DEFAULT_ALLOWED_AGE_S, fitsSchedule } from '../../util/time/schedule.ts';
 import { listPauses, rhythmOf } from '../backup-server/rhythm.ts';
 import type { BackupCopy } from './copy.ts';
-import type { GuestRun } from './history/history.ts';
+import { groupByStart } from './history/due-jobs.ts';
+import { type BackupHistory, type GuestRun, runsOn } from './history/history.ts';
+import { runThatMade } from './history/run-copies.ts';
 import { findDisabledJobs } from './near-miss.ts';
 
 /** Eight days: a script that nothing is known about may run only weekly. */
@@ -46,27 +53,50 @@ const WEEKEND_PAUSE_DAYS = 3;
 /** The days between backups on weekdays, from a Friday back to the Friday before. */
 const WORKING_WEEK_PAUSES = [1, 1, 1, 1, WEEKEND_PAUSE_DAYS];
 
+interface GuestBackups {
+  readonly guest: Guest;
+  readonly usableCopies: readonly BackupCopy[];
+  readonly runs: readonly GuestRun[];
+}
+
 /**
  * Returns the maximum age in seconds of the guest's newest backup. Each storage's backups give a deadline, and the latest
  * counts.
  *
- * @param usableCopies newest first
  * @param jobs including the disabled ones
  */
-export function formerMaxAge(guest: Guest, usableCopies: readonly BackupCopy[], jobs: readonly BackupJob[]): number {
+export function formerMaxAge(backups: GuestBackups, jobs: readonly BackupJob[], history: BackupHistory | undefined): number {
+  const { guest, usableCopies, runs } = backups;
   const newest = usableCopies[0]?.time;
   if (newest === undefined) return MAX_GUESSED_AGE;
   const deadlines = [...groupBy(usableCopies, ({ storage }) => storage)].map(([storage, copies]) => {
-    const times = copies.flatMap(({ time }) => time ?? []);
-    // A job that names no storage may have written to this one.
-    const storageJobs = jobs.filter((job) => job.storage === undefined || job.storage === storage);
-    return (times[0] ?? 0) + maxAgeOnStorage(guest, times, storageJobs, copies[0]?.source === 'log');
+    const [last] = copies;
+    const isByLogs = last.source === 'log';
+    const times = isByLogs ? listTimesOfSeries(runThatMade(last, runs)?.task, history) : copies.flatMap(({ time }) => time ?? []);
+    // A job that names no storage may have written to this one. A task that is in no series was started by hand.
+    const mayBeByJob = !isByLogs || times.length > 1;
+    const storageJobs = jobs.filter((job) => mayBeByJob && (job.storage === undefined || job.storage === storage));
+    return (last.time ?? 0) + maxAgeOnStorage(guest, times, storageJobs);
   });
   return Math.max(...deadlines) - newest;
 }
 
+/**
+ * Returns when a backup task and the earlier ones like it began. Those are for the same single guest, or else for several guests
+ * at the same time of day. If two tasks began together, nights with only one don't count: a weekly script may start with a
+ * nightly job.
+ */
+function listTimesOfSeries(last: Task | undefined, history: BackupHistory | undefined): readonly number[] {
+  if (last === undefined || history === undefined) return [];
+  const isAlike = (task: Task): boolean => task.id === last.id && (task.id !== undefined || isSameTimeOfDay(task, last));
+  const isLater = (task: Task): boolean => (task.start ?? 0) > (last.start ?? 0) && !startedTogether(task, last);
+  const tasks = runsOn(history, last.node).map(({ task }) => task);
+  const batches = groupByStart(tasks.filter((task) => isAlike(task) && !isLater(task)));
+  return batches.filter(({ length }) => length >= (batches[0]?.length ?? 0)).map(([{ start = 0 }]) => start);
+}
+
 /** Tries three clues to the former schedule, the most telling first. */
-function maxAgeOnStorage(guest: Guest, times: readonly number[], storageJobs: readonly BackupJob[], isByLogs: boolean): number {
+function maxAgeOnStorage(guest: Guest, times: readonly number[], storageJobs: readonly BackupJob[]): number {
   // A disabled job explains the backups. Its schedule is known rather than guessed, so its limit can exceed eight days.
   const pauses = listPauses(dropThinnedBackups(times));
   const explainingJobs = findDisabledJobs(storageJobs, [guest]).filter((job) => fitsMostPauses(job, pauses));
@@ -82,7 +112,7 @@ function maxAgeOnStorage(guest: Guest, times: readonly number[], storageJobs: re
   if (limitByRhythm !== undefined) return clampGuess(limitByRhythm);
 
   // There are too few backups for that, so guess which job made them.
-  const suspectedJobs = guessFormerJobs(guest, times, storageJobs, isByLogs);
+  const suspectedJobs = guessFormerJobs(guest, times, storageJobs);
   return suspectedJobs.length > 0 ? clampGuess(strictestLimitOf(suspectedJobs)) : MAX_GUESSED_AGE;
 }
 
@@ -126,19 +156,11 @@ function dropThinnedBackups(times: readonly number[]): readonly number[] {
 }
 
 /** Returns the jobs that may have made these few backups. */
-function guessFormerJobs(
-  guest: Guest,
-  times: readonly number[],
-  storageJobs: readonly BackupJob[],
-  isByLogs: boolean,
-): readonly BackupJob[] {
+function guessFormerJobs(guest: Guest, times: readonly number[], storageJobs: readonly BackupJob[]): readonly BackupJob[] {
   const [lastPause] = listPauses(times);
   // If the last two backups lie a week apart, a nightly job is ruled out.
   const possibleJobs = storageJobs.filter((job) => lastPause === undefined || lastPause <= allowedAge(job));
-  // Logs are only sampled. A pause of up to eight days may be a weekly script's, but a longer one more likely hides unread logs.
-  // Limit: a fortnightly script is then held to the schedule of a job that names the guest, as if only one log had been read.
-  const mayHaveSkipped = isByLogs && (lastPause ?? 0) > MAX_GUESSED_AGE;
-  const jobsNamingGuest = (mayHaveSkipped ? storageJobs : possibleJobs).filter((job) => namesGuest(job, guest));
+  const jobsNamingGuest = possibleJobs.filter((job) => namesGuest(job, guest));
   if (jobsNamingGuest.length > 0) return jobsNamingGuest;
   // The guest may have been taken out of any of the jobs, unless its backups look as if they were made by hand.
   const looksScheduled = lastPause !== undefined && lastPause >= MIN_SCHEDULED_PAUSE;
@@ -162,10 +184,9 @@ export function showsSchedule(times: readonly number[]): boolean {
  * Returns the guest's last successful backup task if it wrote outside the storages, as `vzdump --dumpdir` does, and the next one
  * isn't overdue. No list shows such backups, so the rhythm is taken from the tasks.
  */
-export function recentDump(runs: readonly GuestRun[], now: number): GuestRun | undefined {
-  const successes = runs.filter(({ ok }) => ok);
-  const [last] = successes;
+export function recentDump(runs: readonly GuestRun[], history: BackupHistory | undefined, now: number): GuestRun | undefined {
+  const last = runs.find(({ ok }) => ok);
   if (last?.isOutsideStorages !== true) return undefined;
-  const limit = clampGuess(maxAgeByRhythm(successes.map(({ time }) => time)) ?? MAX_GUESSED_AGE);
+  const limit = clampGuess(maxAgeByRhythm(listTimesOfSeries(last.task, history)) ?? MAX_GUESSED_AGE);
   return now - last.time <= limit ? last : undefined;
 }

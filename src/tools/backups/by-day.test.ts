@@ -47,15 +47,17 @@ test('today shows the current state of the guest', () => {
 
 test('gives the most specific known reason', () => {
   const why = (more: Partial<GuestCoverage>, ...own: readonly GuestRun[]) =>
-    backupProblemReason(guest([], { ...more, runs: own }), 'old');
+    backupProblemReason({ ...guest([], { ...more, runs: own }), restorable: 'old' }, NOW);
   expect(why({}, failed(1, 'no space'), failed(2), ok(3))).toBe('last 2 runs failed: no space');
   expect(why({ mayHaveMoreFailures: true }, failed(1), failed(2))).toBe('at least the last 2 runs failed');
   expect(why({}, failed(1), failed(2))).toBe('last 2 runs failed');
   expect(why({}, ok(1), failed(2))).toMatchInlineSnapshot(`"never backed up by job nightly"`);
   expect(why({ targets: [] })).toMatchInlineSnapshot(`"not in any job"`);
-  expect(why({ copies: [backup(0)], flaws: ['newest backup is unusable'] })).toMatchInlineSnapshot(`"newest backup is unusable"`);
+  expect(why({ copies: [backup(0)], flaws: [{ text: 'newest backup is unusable' }] })).toMatchInlineSnapshot(
+    `"newest backup is unusable"`,
+  );
   expect(why({ age: 9 * DAY })).toMatchInlineSnapshot(`"no recent backup from job nightly; the last backup is 9 d old"`);
   const volumes = [{ key: 'scsi1', size: 2 ** 37 }];
   const incomplete = guest([], { state: 'incomplete', leftOut: { volumes, data: volumes, loss: 'vital' } });
-  expect(backupProblemReason(incomplete, 'fresh')).toMatchInlineSnapshot(`"its backups lack scsi1 (128 GiB)"`);
+  expect(backupProblemReason(incomplete, NOW)).toMatchInlineSnapshot(`"its backups lack scsi1 (128 GiB)"`);
 });

@@ -277,8 +277,8 @@ describe('check_backup_coverage', () => {
     try {
       const { stats, text } = await big.call('check_backup_coverage');
       const logs = big.demo.requests.filter(({ path }) => path.endsWith('/log')).length;
-      // Each node has nine runs a night, and guests that last night's runs missed.
-      expect(logs).toBeLessThanOrEqual(5 * 24);
+      // Each node has nine runs a night, and guests that last night's runs missed, whose older backups' logs are read too.
+      expect(logs).toBeLessThanOrEqual(5 * 28);
       // Seventeen requests are for the targets' alarms, and three for the class of a passed-through device.
       expect(stats.requests - logs).toBeLessThanOrEqual(48 + 17 + 3 + MAX_LOOKUPS);
       expect(text.length).toBeLessThanOrEqual(10_000);

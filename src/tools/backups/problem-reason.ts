@@ -1,6 +1,7 @@
 /** The `reason` column of check_backup_coverage: its last failure, and the one other thing most worth saying. */
 
 import { formatDuration } from '../../answer/units.ts';
+import { describeFlaws } from '../../models/backups/backup-flaws.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import {
   describeDoubts,
@@ -8,32 +9,39 @@ import {
   lastFailureText,
   listCoverageIssues,
   loggedErrorsText,
+  newestLossText,
 } from '../../models/backups/coverage-issues.ts';
 import { lossText } from '../../models/backups/left-out.ts';
 import { disabledJobsText } from '../../models/backups/near-miss.ts';
+import { listRestoreCatches } from '../../models/backups/restore-text.ts';
 import { safetyIssues } from '../../models/backups/safety-issues.ts';
-import type { Restorable } from '../../models/backups/verdict.ts';
 import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
 import { isHarmful } from '../../pve/tasks/survived-errors.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { said } from '../common/first-lines.ts';
 
 /**
  * Briefly explains why a guest has no fresh backup, or what is wrong with the one that it has.
  *
- * @param restorable whether the guest could be restored now
+ * @param now seconds since the epoch
  */
-export function backupProblemReason(coverage: GuestCoverage, restorable: Restorable): string | undefined {
+export function backupProblemReason(coverage: GuestCoverage, now: number): string | undefined {
   // A failure counts from the first morning, while the backup before it is still fresh.
-  return [lastFailureText(coverage), findOtherReason(coverage, restorable)].filter(Boolean).join('; ') || undefined;
+  const [restoreCatch] = coverage.canRestore === 'unknown' && coverage.toRestore ? listRestoreCatches(coverage, now) : [];
+  return unique(said([lastFailureText(coverage), findOtherReason(coverage), restoreCatch])).join('; ') || undefined;
 }
 
-function findOtherReason(coverage: GuestCoverage, restorable: Restorable): string | undefined {
-  const { state, isRecent: isOnSchedule } = coverage;
-  if (state === 'incomplete') return lossText(coverage.leftOut);
+function findOtherReason(coverage: GuestCoverage): string | undefined {
+  const { state, restorable, isRecent: isOnSchedule } = coverage;
+  if (state === 'incomplete') return newestLossText(coverage);
   const isOnScheduleButUnconfirmed = isOnSchedule && state === 'hidden';
   if (state === 'doubtful' || isOnScheduleButUnconfirmed) return whyDoubtful(coverage);
+  // A guest that is on schedule has no such reason. Only a catch of its restore leaves it open.
+  if (state === 'covered' && restorable !== 'fresh') return undefined;
   if (restorable !== 'fresh') return whyMissingOrLate(coverage);
 
   // The guest has a fresh backup, which leaves the lesser problems.
+  if (coverage.canRestore === 'partly') return lossText(coverage.lacks);
   if (coverage.errors.some(isHarmful)) return loggedErrorsText(coverage);
   if (!isOnSchedule) return whyMissingOrLate(coverage);
   return describeSafetyIssue(coverage);
@@ -41,14 +49,14 @@ function findOtherReason(coverage: GuestCoverage, restorable: Restorable): strin
 
 function whyDoubtful(coverage: GuestCoverage): string | undefined {
   const { flaws, judged: backupThatCounts } = coverage;
-  const [issue] = [...flaws, ...describeDoubts(backupThatCounts)];
-  return issue ?? loggedErrorsText(coverage) ?? lossText(coverage.leftOut);
+  const [issue] = [...describeFlaws(flaws), ...describeDoubts(backupThatCounts)];
+  return issue ?? loggedErrorsText(coverage) ?? newestLossText(coverage);
 }
 
 /** Returns the first flaw, or else an issue with verification or the second copy. */
 function describeSafetyIssue({ flaws, safety }: GuestCoverage): string | undefined {
   const hasBackupServer = safety !== undefined;
-  return hasBackupServer ? [...flaws, ...safetyIssues(safety)][0] : undefined;
+  return hasBackupServer ? [...describeFlaws(flaws), ...safetyIssues(safety)][0] : undefined;
 }
 
 function whyMissingOrLate(coverage: GuestCoverage): string | undefined {
@@ -61,7 +69,7 @@ function whyMissingOrLate(coverage: GuestCoverage): string | undefined {
   if (coverage.guest.lock !== undefined) return `locked (${coverage.guest.lock})`;
   // If the newest backup is damaged, give that as the reason, rather than an issue that all the backups share.
   const isNewestDamaged = allBackups[0] !== usableCopies[0];
-  const issues = isNewestDamaged ? coverage.flaws : listCoverageIssues(coverage);
+  const issues = isNewestDamaged ? describeFlaws(coverage.flaws) : listCoverageIssues(coverage);
   const failure = lastFailureText(coverage);
   const issue = issues.find((each) => each !== failure);
   if (issue !== undefined) return issue;

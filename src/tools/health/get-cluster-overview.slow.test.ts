@@ -100,7 +100,7 @@ describe('get_cluster_overview', () => {
       expect(text).toMatch(new RegExp(`^Hidden: .*: needs ${what}`, 'm'));
     expect(text).not.toMatch(/## guests|if_node_fails/);
     expect(headlineOf(text)).toMatchInlineSnapshot(
-      `"This token has no privileges, so almost nothing can be seen. pve3 is offline. Only 32 of 223 checks could be run. This token can't see any guests."`,
+      `"This token has no privileges, so almost nothing can be seen. pve3 is offline. Only 32 of 224 checks could be run. This token can't see any guests."`,
     );
   });
 

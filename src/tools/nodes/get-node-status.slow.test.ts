@@ -159,7 +159,8 @@ describe('get_node_status', () => {
     const large = await openHarness({ nodes: 4, guests: 400, release: '9.2.11' });
     const { text, stats } = await large.call('get_node_status', { node: 'pve3' });
     await large.close();
-    expect(stats.requests).toBeLessThan(150);
+    // That includes a list of volumes for each of the twelve jobs, and the logs of backups that were made on other nodes.
+    expect(stats.requests).toBeLessThan(150 + 12 + 11);
     expect(text).toMatch(/guests were not checked on backup servers; use check_backup_coverage node=pve3/);
     expect(tableOf(text, 'guests_on_node').at(-1)?.['backup_storage']).toBe('not checked');
   });
@@ -174,7 +175,7 @@ describe('get_node_status', () => {
     expect(text).not.toContain('## status');
     // As with an online node, no guest count is shown if the token can't see the guests.
     expect(headlineOf((await blind.call('get_node_status', { node: 'pve3' })).text)).toMatchInlineSnapshot(
-      `"Node pve3 is offline. This token has no permissions, so it can't see guests or storages."`,
+      `"Node pve3 is offline. This token has no permissions, so it can't see guests, storages or backup jobs."`,
     );
     await blind.close();
   });

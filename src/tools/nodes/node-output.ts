@@ -16,7 +16,7 @@ import {
   whole,
 } from '../../answer/spec.ts';
 import { corosyncTable } from '../../health/run/read-corosync-addresses.ts';
-import { restoreColumns } from '../common/restore-columns.ts';
+import { canRestoreColumn, restoreColumns } from '../common/restore-columns.ts';
 import { dependencyColumns, findingsTable } from '../common/show-findings.ts';
 import { rebootOutput } from './reboot-answer.ts';
 
@@ -68,7 +68,8 @@ export const nodeOutput = {
       replication: list(),
       disks_on: list('other storages that hold its disks or copies of them'),
       ...restoreColumns,
-      issues: whole(list('what casts doubt on that backup')),
+      issues: whole(list('what that backup lacks, or what casts doubt on it')),
+      can_restore: canRestoreColumn,
     },
     'guests of a node that is down, and their backups and copies elsewhere',
   ),

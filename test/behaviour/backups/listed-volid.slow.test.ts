@@ -33,6 +33,9 @@ function labWithDeadNode(backups) {
   const lab = Object.assign(labWith(backups), { nodes: ['pve1', 'pve2'], offlineNodes: ['pve2'] });
   lab.fails = ({ path }) => (path.startsWith('/nodes/pve2/') ? { status: 595, reason: 'No route to host' } : undefined);
   lab.addGuest(100, { status: 'unknown', uptime: 0, row: { node: 'pve2' } });
+  lab.responses['/cluster/backup/{id}/included_volumes'] = {
+    children: [{ id: 100, children: [{ id: '100:scsi0', included: 1 }] }],
+  };
   return lab;
 }
 

@@ -40,6 +40,12 @@ const twoJobs = (age: number) => {
     backups: { ...found, places: found.places.flatMap((place) => [place, { ...place, storage: 'away' }]) },
   };
 };
+/** An encrypted backup on a backup server's storage with these settings. */
+const encryptedOn = (backupServer: object) => ({
+  ...covered,
+  definitions: [definition('store', { plugin: 'pbs', backupServer })],
+  backups: backups([backup(100, NOW - HOUR, { encrypted: true, key: 'aa:bb' })]),
+});
 const onStore = {
   definitions: [definition('store'), definition('away')],
   details: details(detail(guest(100), { scsi0: 'store:100/a.raw,size=1G' })),
@@ -165,6 +171,11 @@ const firstFaults: Cases = {
     fires: twoJobs(40 * DAY),
     on: ['away'],
     near: [twoJobs(6 * DAY)],
+  },
+  'PVE-B18': {
+    fires: encryptedOn({}),
+    on: ['store'],
+    near: [encryptedOn({ key: 'aa:bb' })],
   },
   'PVE-B16': {
     fires: { ...onStore, jobs: [job('a', { node: 'n1' })] },

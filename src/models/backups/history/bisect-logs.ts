@@ -13,18 +13,15 @@ import { newestTaskFirst, type Task } from '../../../pve/tasks/read-tasks.ts';
 import { isSameTimeOfDay, startedTogether } from '../../../pve/tasks/streaks.ts';
 import { isMultiGuestBackup } from '../../../pve/tasks/task-types.ts';
 import { unique } from '../../../util/collections/unique.ts';
-import { DEFAULT_ALLOWED_AGE_S } from '../../../util/time/schedule.ts';
 import { groupByStart } from './due-jobs.ts';
 import { isExcludedBy } from './first-run.ts';
 import type { BackupHistory } from './history.ts';
-import { endedBefore, endedSince, SPOT_CHECK_RUNS } from './log-search.ts';
+import { SPOT_CHECK_RUNS } from './log-search.ts';
 
 /** The indexes in the list of batches, newest first, that are always sampled. */
 const SAMPLE_INDEXES = [0, 1, 2, 4, 8, 16, 32];
 /** Further positions to sample, as fractions of the list's length. */
 const SAMPLE_FRACTIONS = [0.5, 0.75, 1];
-/** How many batches before a recent backup are read to learn its schedule. */
-const BATCHES_FOR_SCHEDULE = 5;
 /** How many runs are followed up by bisection, of those that saved a guest and of those before its exclusion. */
 const MAX_BISECTIONS = 8;
 
@@ -42,24 +39,12 @@ export function bisectForLastBackups(vmids: readonly number[], runs: readonly Ta
   return [
     ...(vmidsWithoutBackup.length > 0 ? sampleRuns(runs) : []),
     ...startingPoints.flatMap((task) => nextBisectionBatch(task, runs, history)),
-    ...listRunsShowingSchedule(savingRuns, runs, history.now),
   ];
 }
 
 /** The newest run for several guests that is known to have saved this one. Only a result with a backup has a `fate`. */
 function findSavingRun(vmid: number, { byGuest }: BackupHistory): Task | undefined {
   return byGuest.get(vmid)?.find(({ task, fate }) => fate !== undefined && isMultiGuestBackup(task))?.task;
-}
-
-/**
- * Returns the runs just before the backups of the last eight days. They show the schedule, which decides
- * when the next backup is overdue.
- */
-function listRunsShowingSchedule(savingRuns: readonly Task[], runs: readonly Task[], now: number): readonly Task[] {
-  return endedSince(now - DEFAULT_ALLOWED_AGE_S, savingRuns).flatMap((task) => {
-    const earlierBatches = batchesAtTimeOf(task, endedBefore(task.start ?? 0, runs));
-    return earlierBatches.slice(0, BATCHES_FOR_SCHEDULE).flat();
-  });
 }
 
 function listRunsBeforeExclusions(vmids: readonly number[], runs: readonly Task[], history: BackupHistory): readonly Task[] {

@@ -60,8 +60,26 @@ export async function readBackupHistory(
 ): Promise<Reading<BackupHistory>> {
   const nodesInScope = unique([...(query.nodes ?? []), ...query.guests.map(({ node }) => node), ...extraNodes]);
   const sources = await readSources(call, inventory, nodesInScope, query);
-  const searched = await runSearches(call, inventory, { ...sources.data, unlisted: query.unlisted }, query);
+  const plan = (history: BackupHistory) => planSearchStages(history, query);
+  const searched = await runSearches(call, inventory, { ...sources.data, unlisted: query.unlisted }, plan, query.isThorough);
   return withGaps(searched.data, sources, searched);
+}
+
+/** Adds to a history the tasks of the online nodes that it lacks. */
+export async function readOtherNodes(call: Call, inventory: Inventory, history: BackupHistory): Promise<Reading<BackupHistory>> {
+  const { data, problems } = await readSources(call, inventory, onlineNodes(inventory), { guests: [], followsMoves: true });
+  const { unlisted, unreadable, records } = history;
+  return withGaps(createHistoryBuilder({ ...data, unlisted, unreadable })(records), problemGaps(problems));
+}
+
+/** Adds the logs that further searches want to a history. */
+export function readMoreLogs(
+  call: Call,
+  inventory: Inventory,
+  history: BackupHistory,
+  searches: readonly Search[],
+): Promise<Reading<BackupHistory>> {
+  return runSearches(call, inventory, history, () => [searches]);
 }
 
 /**
@@ -109,12 +127,16 @@ async function readSources(
   // A guest may have migrated from a node that is offline or isn't asked. If that matters (`followsMoves`), the cluster's own
   // list of tasks stands in for that node's.
   const needsClusterTasks = hasUnaskedNodes && query.followsMoves;
-  const [jobs, definitions, clusterTasks, lists] = await Promise.all([
+  const readStandIn = () => attempt({}, () => readClusterTasks(call));
+  const [jobs, definitions, earlyTasks, lists] = await Promise.all([
     attemptReading(() => readVisibleJobs(call, inventory)),
     attemptReading(() => readStorageDefinitions(call)),
-    needsClusterTasks ? attempt({}, () => readClusterTasks(call)) : NOT_ASKED,
+    needsClusterTasks ? readStandIn() : NOT_ASKED,
     Promise.all(nodesToAsk.map(async (node) => ({ node, ...(await listTasks(call, node, inventory, timeLimitMs(node))) }))),
   ]);
+  const unlistedNodes = onlineNodes(inventory).filter((node) => !lists.some((list) => list.node === node && list.hasAnswered));
+  // It also stands in for a list that has failed.
+  const clusterTasks = !needsClusterTasks && query.followsMoves && unlistedNodes.length > 0 ? await readStandIn() : earlyTasks;
   const { tasks, listedSince } = mergeTaskLists(allNodes, lists, clusterTasks.data ?? []);
 
   const requiredNodes = query.isAboutCluster ? nodesToAsk : nodesInScope;
@@ -123,7 +145,7 @@ async function readSources(
   const unreadText = `backups made or deleted on ${shortList(unreadOptionalNodes)}`;
   const settings = { guests: inventory.guests, jobs: jobs.data ?? [], definitions: definitions.data ?? [] };
   return withGaps(
-    { ...settings, now: call.now() / 1000, tasks, listedSince, records: new Map() },
+    { ...settings, now: call.now() / 1000, tasks, listedSince, unlistedNodes, records: new Map(), unreadable: [] },
     ...lists.filter(({ node }) => requiredNodes.includes(node)),
     clusterTasks,
     // The jobs and storages decide which logs are read. What is hidden of them is left to the answers that show them.
@@ -166,12 +188,13 @@ async function runSearches(
   call: Call,
   inventory: Inventory,
   sources: HistorySources,
-  query: HistoryQuery,
+  planStages: (history: BackupHistory) => readonly (readonly Search[])[],
+  isThorough = false,
 ): Promise<Reading<BackupHistory>> {
-  const reader = createLogReader(call, inventory, call.readsAll || query.isThorough ? REPORT_FACTOR : 1);
+  const reader = createLogReader(call, inventory, call.readsAll || isThorough ? REPORT_FACTOR : 1, sources.records);
   const buildHistory = createHistoryBuilder(sources);
   let history = buildHistory(reader.records);
-  const stages = planSearchStages(history, query);
+  const stages = planStages(history);
   let lastRoundsSearches: readonly Search[] = [];
   for (let round = 0; ; round += 1) {
     const logsPerSearch = 1 + Math.floor(round / ROUNDS_PER_SPEED_UP);
@@ -179,11 +202,16 @@ async function runSearches(
     // The last round's searches go on first. Once they have ended, all stages are asked again, because a new log can give an
     // ended search more to ask for.
     const steps = planRound([lastRoundsSearches, ...stages], nextTasks);
-    if (steps.length === 0) return withGaps(history, reader.gaps());
+    if (steps.length === 0)
+      return withGaps(reader.unreadable.length === 0 ? history : withUnreadable(history, reader), reader.gaps());
     lastRoundsSearches = steps.map(({ search }) => search);
     await Promise.all(unique(steps.flatMap(({ tasks }) => tasks)).map(reader.read));
     history = buildHistory(reader.records);
   }
+}
+
+function withUnreadable(history: BackupHistory, { unreadable }: LogReader): BackupHistory {
+  return { ...history, unreadable: [...history.unreadable, ...unreadable] };
 }
 
 /** A search, with the tasks whose logs it reads in this round. */
@@ -207,6 +235,7 @@ function planRound(
 interface LogReader {
   /** The logs read so far, by UPID. */
   readonly records: ReadonlyMap<string, TaskRecord>;
+  readonly unreadable: readonly Task[];
   /** Whether the task's log hasn't been tried yet, and its node is still being asked. */
   canRead(task: Task): boolean;
   read(task: Task): Promise<void>;
@@ -217,14 +246,15 @@ interface LogReader {
  * Creates a reader with a budget of logs and lines for each node. It gives up on a node once that is spent, or a request has
  * failed for a lasting reason. A spent budget becomes the gap `further backup logs on pve1 were not read`.
  */
-function createLogReader(call: Call, inventory: Inventory, factor: number): LogReader {
+function createLogReader(call: Call, inventory: Inventory, factor: number, known: LogReader['records']): LogReader {
   const budgets = new Map(
     onlineNodes(inventory).map((node) => [node, { logs: factor * MAX_LOGS, lines: factor * MAX_BACKUP_LINES }]),
   );
-  const records = new Map<string, TaskRecord>();
-  const attemptedUpids = new Set<string>();
+  const records = new Map(known);
+  const attemptedUpids = new Set(known.keys());
   const exhaustedNodes = new Set<string>();
   const gaps: Gaps[] = [];
+  const unreadable: Task[] = [];
   // A node without a budget is no longer asked.
   const giveUpOn = (node: string) => budgets.delete(node);
 
@@ -251,7 +281,10 @@ function createLogReader(call: Call, inventory: Inventory, factor: number): LogR
     gaps.push(hasRunOutOfTime ? lateGaps('time ran out while reading the logs of backups') : readGaps);
     const wouldFailAgain = readGaps.problems.some(({ kind, outage }) => kind === 'timeout' || kind === 'forbidden' || outage);
     if (wouldFailAgain) giveUpOn(node);
-    if (record === undefined) return;
+    if (record === undefined) {
+      unreadable.push(task);
+      return;
+    }
     records.set(upid, record);
     budget.lines -= record.lineCount;
     const why = `a backup's log on ${node} is long, and only part of it was read`;
@@ -260,6 +293,7 @@ function createLogReader(call: Call, inventory: Inventory, factor: number): LogR
 
   return {
     records,
+    unreadable,
     read,
     canRead: (task) => budgets.has(task.node) && !attemptedUpids.has(task.upid),
     gaps() {

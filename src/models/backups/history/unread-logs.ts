@@ -1,0 +1,86 @@
+/**
+ * Finds the unread logs that would show what a backup holds. Say that `nas` lists a backup of VM 100 from nine days ago:
+ *
+ *     the task that ran at that time                  what the backup holds
+ *     has had its log read                            is known
+ *     is listed, but its log wasn't read              is unknown, until it has been
+ *     may be in a list of tasks that wasn't read      is unknown
+ *     is no longer listed, or its node is offline     is guessed from today's configuration
+ *
+ * If only a log shows the backup, a later task that couldn't be read may also have pruned or deleted it.
+ */
+
+import { type Guest, isOnline, type Node } from '../../../pve/inventory/inventory.ts';
+import { type Task, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
+import { isTaskType } from '../../../pve/tasks/task-types.ts';
+import { derive } from '../../../util/collections/derive.ts';
+import { nonEmpty } from '../../../util/collections/non-empty.ts';
+import { type BackupCopy, holdsDisk, isDiskless } from '../copy.ts';
+import { type BackupHistory, type GuestRun, mayHaveSaved } from './history.ts';
+import { MAX_LOGS_FOR_DISK } from './log-search.ts';
+import { runThatMade, wasActiveAt } from './run-copies.ts';
+
+/** A guest, which may have been removed, and the tasks that show its past. */
+export interface GuestHistory {
+  readonly guest: Pick<Guest, 'vmid' | 'type' | 'node' | 'uptime'>;
+  readonly history: BackupHistory | undefined;
+  /** The guest's results in the runs that were read, newest first. */
+  readonly runs: readonly GuestRun[];
+  readonly nodes: readonly Pick<Node, 'node' | 'status'>[];
+}
+
+interface UnreadLogs {
+  readonly isLogUnread: boolean;
+  readonly logsToRead: readonly Task[];
+}
+
+/** @param candidates the guest's backups, newest first. If `backup` holds no disk, an older one may. */
+export function findUnreadLogs(
+  backup: BackupCopy | undefined,
+  candidates: readonly BackupCopy[],
+  past: GuestHistory,
+): UnreadLogs {
+  const relevant = isDiskless(backup) ? candidates.slice(0, MAX_LOGS_FOR_DISK) : [backup];
+  const unread = relevant.flatMap((copy) => (copy && findUnreadLogsOf(copy, past)) ?? []);
+  return {
+    isLogUnread: unread.some(({ isLogUnread }) => isLogUnread),
+    logsToRead: unread.flatMap(({ logsToRead }) => logsToRead),
+  };
+}
+
+/** Returns undefined if the log of a listed backup was read, or if the backup itself wasn't. */
+function findUnreadLogsOf(copy: BackupCopy, { guest, history, runs, nodes }: GuestHistory): UnreadLogs | undefined {
+  const { time, source } = copy;
+  if (history === undefined || time === undefined || source === 'group') return undefined;
+  if (source === 'log') return { isLogUnread: mayBeRemovedUnseen(copy, guest, history), logsToRead: [] };
+  if (runThatMade(copy, runs) !== undefined) return undefined;
+  const unread = derive(history, listUnreadTasks).filter(
+    (task) => wasActiveAt(task, time) && mayHaveSaved(task, guest, history.now) && isOnline(nodes, task.node),
+  );
+  // A guest's uptime restarts when it migrates, so an earlier backup may have been made on any node.
+  const mayHaveMoved = time < history.now - (guest.uptime ?? 0);
+  const mayBeUnlisted = listUnseenNodes(history, time).some((node) => mayHaveMoved || node === guest.node);
+  // A backup server's list of files shows a VM's disks too. The log then only adds its errors.
+  const areDisksKnown = holdsDisk(copy) || isDiskless(copy);
+  return {
+    isLogUnread: !areDisksKnown && (unread.length > 0 || mayBeUnlisted),
+    logsToRead: nonEmpty(unread.filter(({ node }) => node === guest.node)) ?? unread,
+  };
+}
+
+function mayBeRemovedUnseen({ time = 0, node }: BackupCopy, guest: GuestHistory['guest'], history: BackupHistory): boolean {
+  const isLaterBackup = (task: Task): boolean =>
+    isTaskType(task, 'backup') && wasActiveAfter(task, time) && mayHaveSaved(task, guest, history.now);
+  // Any node can delete a backup on a shared storage.
+  const mayBeDeleted = listUnseenNodes(history, time).some((unseen) => unseen === (node ?? unseen));
+  return mayBeDeleted || history.unreadable.some(isLaterBackup);
+}
+
+/** The online nodes whose tasks since that time aren't known. For a node without a list, the cluster's has the last 25. */
+function listUnseenNodes({ unlistedNodes, tasks }: BackupHistory, since: number): readonly string[] {
+  return unlistedNodes.filter((node) => !tasks.some((task) => task.node === node && !wasActiveAfter(task, since)));
+}
+
+function listUnreadTasks({ runs }: BackupHistory): readonly Task[] {
+  return runs.filter(({ log }) => log?.isWhole !== true).map(({ task }) => task);
+}
