@@ -4,7 +4,7 @@ import { formatElapsed } from '../../answer/units.ts';
 import { overSsh } from '../../findings/advice.ts';
 import { CHECK } from '../../findings/check-ids.ts';
 import { type Finding, type FindingTarget, onGuest, onNode } from '../../findings/finding.ts';
-import { errorsStillRelevant, latestRuns, recentRunsOf } from '../../models/backups/history/history.ts';
+import { errorsStillRelevant, latestRuns, recentResultsOf } from '../../models/backups/history/history.ts';
 import { hasSucceeded, type Task } from '../../pve/tasks/read-tasks.ts';
 import { describeError, isHarmful, type SurvivedError } from '../../pve/tasks/survived-errors.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -28,8 +28,10 @@ export const backupErrorsCheck = defineCheck({
   protections: [GUEST_IN_JOB_OR_RUN],
   judge: ({ lastRuns, guests }, { now }) => [
     ...guests.flatMap((guest) => {
-      const run = recentRunsOf(lastRuns, guest.vmid).find(({ errors }) => errors !== undefined);
-      return run === undefined ? [] : findingPerErrorKind(onGuest(guest), run.task, errorsStillRelevant(run, guest, now), now);
+      const result = recentResultsOf(lastRuns, guest.vmid).find(({ errors }) => errors !== undefined);
+      return result === undefined
+        ? []
+        : findingPerErrorKind(onGuest(guest), result.task, errorsStillRelevant(result, guest, now), now);
     }),
     ...latestRuns(lastRuns).flatMap(({ task, log }) => {
       // `taskFailed` reports a run that failed, and `notificationNotSent` the notifications.

@@ -118,7 +118,7 @@ export function isKnownToBeSaved({ state, isRecent, age = 0 }: GuestCoverage): b
 /** Whether a backup or a successful run is known. The backups of earlier guests with this VMID (`others`) count too. */
 export function wasEverBackedUp(backups: GuestCoverage | undefined): boolean {
   if (backups === undefined) return false;
-  return backups.copies.length > 0 || backups.others.length > 0 || backups.runs.some(({ ok }) => ok);
+  return backups.copies.length > 0 || backups.others.length > 0 || backups.results.some(({ ok }) => ok);
 }
 
 export function lacksBackup({ state }: GuestCoverage): boolean {

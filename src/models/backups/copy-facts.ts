@@ -3,7 +3,7 @@
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import type { BackupCopy } from './copy.ts';
 import { withKeyFacts } from './encryption.ts';
-import type { GuestRun } from './history/history.ts';
+import type { GuestResult } from './history/history.ts';
 import { withLoggedFacts } from './history/run-copies.ts';
 import { withServerFacts } from './server-facts.ts';
 import type { ServerListing } from './servers/listing.ts';
@@ -11,11 +11,11 @@ import type { ServerListing } from './servers/listing.ts';
 /** Adds to one guest's backups what their logs, their storages' keys and their backup servers show. */
 export function withAllFacts(
   copies: readonly BackupCopy[],
-  runs: readonly GuestRun[],
+  results: readonly GuestResult[],
   definitions: readonly StorageDefinition[],
   listing: ServerListing | undefined,
 ): readonly BackupCopy[] {
-  const withLogs = withLoggedFacts(copies, runs);
+  const withLogs = withLoggedFacts(copies, results);
   const withKeys = withKeyFacts(withLogs, definitions);
   return withServerFacts(withKeys, listing, definitions);
 }

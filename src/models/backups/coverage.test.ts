@@ -5,7 +5,7 @@ import type { Backup } from '../../pve/storage/read-backups.ts';
 import { allowedAge } from '../../util/time/schedule.ts';
 import { whyUnusable } from './backup-flaws.ts';
 import { coverageRank } from './coverage-issues.ts';
-import type { GuestRun } from './history/history.ts';
+import type { GuestResult } from './history/history.ts';
 import type { LeftOut } from './left-out.ts';
 import { NO_SERVER_BACKUPS } from './read-coverage.ts';
 
@@ -15,7 +15,7 @@ const lacking = (loss: LeftOut['loss']) => {
 };
 
 /** A backup run for the guest, `ago` seconds ago. */
-const run = (ago: number, more: Partial<GuestRun> = {}): GuestRun => ({
+const run = (ago: number, more: Partial<GuestResult> = {}): GuestResult => ({
   task: task('vzdump'),
   time: NOW - ago,
   ok: true,
@@ -24,7 +24,7 @@ const run = (ago: number, more: Partial<GuestRun> = {}): GuestRun => ({
   ...more,
 });
 
-test.each<[string, readonly GuestRun[], readonly Backup[], readonly RegExp[]]>([
+test.each<[string, readonly GuestResult[], readonly Backup[], readonly RegExp[]]>([
   ['the last backup exists', [run(5 * H)], [backup(4 * H)], []],
   ['the last backup was deleted', [run(5 * H)], [backup(30 * H)], [/^the successful backup from 2033-.*Z has been deleted$/]],
   [

@@ -27,8 +27,8 @@ import { allowedAge, DEFAULT_ALLOWED_AGE_S, fitsSchedule } from '../../util/time
 import { listPauses, rhythmOf } from '../backup-server/rhythm.ts';
 import type { BackupCopy } from './copy.ts';
 import { groupByStart } from './history/due-jobs.ts';
-import { type BackupHistory, type GuestRun, runsOn } from './history/history.ts';
-import { runThatMade } from './history/run-copies.ts';
+import { type BackupHistory, type GuestResult, runsOn } from './history/history.ts';
+import { resultBehind } from './history/run-copies.ts';
 import { findDisabledJobs } from './near-miss.ts';
 
 /** Eight days: a script that nothing is known about may run only weekly. */
@@ -56,7 +56,7 @@ const WORKING_WEEK_PAUSES = [1, 1, 1, 1, WEEKEND_PAUSE_DAYS];
 interface GuestBackups {
   readonly guest: Guest;
   readonly usableCopies: readonly BackupCopy[];
-  readonly runs: readonly GuestRun[];
+  readonly results: readonly GuestResult[];
 }
 
 /**
@@ -66,13 +66,15 @@ interface GuestBackups {
  * @param jobs including the disabled ones
  */
 export function formerMaxAge(backups: GuestBackups, jobs: readonly BackupJob[], history: BackupHistory | undefined): number {
-  const { guest, usableCopies, runs } = backups;
+  const { guest, usableCopies, results } = backups;
   const newest = usableCopies[0]?.time;
   if (newest === undefined) return MAX_GUESSED_AGE;
   const deadlines = [...groupBy(usableCopies, ({ storage }) => storage)].map(([storage, copies]) => {
     const [last] = copies;
     const isByLogs = last.source === 'log';
-    const times = isByLogs ? listTimesOfSeries(runThatMade(last, runs)?.task, history) : copies.flatMap(({ time }) => time ?? []);
+    const times = isByLogs
+      ? listTimesOfSeries(resultBehind(last, results)?.task, history)
+      : copies.flatMap(({ time }) => time ?? []);
     // A job that names no storage may have written to this one. A task that is in no series was started by hand.
     const mayBeByJob = !isByLogs || times.length > 1;
     const storageJobs = jobs.filter((job) => mayBeByJob && (job.storage === undefined || job.storage === storage));
@@ -184,8 +186,12 @@ export function showsSchedule(times: readonly number[]): boolean {
  * Returns the guest's last successful backup task if it wrote outside the storages, as `vzdump --dumpdir` does, and the next one
  * isn't overdue. No list shows such backups, so the rhythm is taken from the tasks.
  */
-export function recentDump(runs: readonly GuestRun[], history: BackupHistory | undefined, now: number): GuestRun | undefined {
-  const last = runs.find(({ ok }) => ok);
+export function recentDump(
+  results: readonly GuestResult[],
+  history: BackupHistory | undefined,
+  now: number,
+): GuestResult | undefined {
+  const last = results.find(({ ok }) => ok);
   if (last?.isOutsideStorages !== true) return undefined;
   const limit = clampGuess(maxAgeByRhythm(listTimesOfSeries(last.task, history)) ?? MAX_GUESSED_AGE);
   return now - last.time <= limit ? last : undefined;

@@ -10,7 +10,7 @@ import type { Storage } from '../../pve/storage/read-storage.ts';
 import { wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 import { isOftenAway, readAbsences } from '../metrics/read-absences.ts';
 import { isOnSchedule } from './history/due-jobs.ts';
-import { type BackupHistory, type BackupRun, type GuestRun, hasLoggedCommand } from './history/history.ts';
+import { type BackupHistory, type BackupRun, type GuestResult, hasLoggedCommand } from './history/history.ts';
 import type { LocationReading } from './read-coverage.ts';
 
 /**
@@ -33,10 +33,10 @@ export async function readAsleepStorages(
   call: Call,
   inventory: Inventory,
   offStorages: readonly Storage[],
-  guestRuns: readonly GuestRun[],
+  guestResults: readonly GuestResult[],
   history: BackupHistory,
 ): Promise<Reading<readonly Storage[]>> {
-  const writtenTo = offStorages.filter(({ storage }) => guestRuns.some((run) => run.storage === storage));
+  const writtenTo = offStorages.filter(({ storage }) => guestResults.some((result) => result.storage === storage));
   const onForBackups = writtenTo.filter(({ storage }) => !wasOffAtLastRun(history, storage));
   const absences = await readAbsences(call, onForBackups, inventory);
   return { ...absences, data: onForBackups.filter(({ storage, nodes }) => isOftenAway(absences.data, storage, nodes)) };

@@ -10,17 +10,17 @@
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { allowedAge } from '../../util/time/schedule.ts';
 import type { BackupCopy } from './copy.ts';
-import type { BackupHistory, GuestRun } from './history/history.ts';
+import type { BackupHistory, GuestResult } from './history/history.ts';
 import { ownBackupsBeginAt } from './history/lineage.ts';
 import { type LogState, logStateOf } from './history/log-evidence.ts';
-import { copyOfRun } from './history/run-copies.ts';
+import { copyOfResult } from './history/run-copies.ts';
 import { isOutOfReach, isTargetJudgedByLogs, type JobTarget } from './job-targets.ts';
 import type { BackupEvidence, CoverageOptions } from './verdict.ts';
 
 interface GuestWithRuns extends Pick<BackupEvidence, 'guest' | 'usableCopies'> {
   /** When the guest was created, if known. */
   readonly created: number | undefined;
-  readonly runs: readonly GuestRun[];
+  readonly results: readonly GuestResult[];
 }
 
 /** Adds what the logs show to a target whose backups can't be listed. Other targets are returned unchanged. */
@@ -39,26 +39,26 @@ export function withLogEvidence(
 
 function consultLogs(
   target: JobTarget,
-  { guest, created, usableCopies, runs: allRuns }: GuestWithRuns,
+  { guest, created, usableCopies, results: allResults }: GuestWithRuns,
   history: BackupHistory,
   { now, maxAge }: CoverageOptions,
 ): { readonly state: LogState; readonly isNewestTooOld: boolean } {
   const { job, storage, isAwaited } = target;
-  const runs = allRuns.filter((run) => run.storage === storage);
-  const knownBackups = [...usableCopies, ...listBackupsOutOfReach(runs, [target])];
+  const results = allResults.filter((result) => result.storage === storage);
+  const knownBackups = [...usableCopies, ...listBackupsOutOfReach(results, [target])];
   const newestBackupAt = knownBackups.find((copy) => copy.storage === storage)?.time;
   const freshSince = now - (maxAge ?? allowedAge(job));
   return {
-    state: logStateOf(history, { guest, job, runs, created, newestBackupAt, freshSince, now, isAwaited }),
+    state: logStateOf(history, { guest, job, results, created, newestBackupAt, freshSince, now, isAwaited }),
     isNewestTooOld: newestBackupAt !== undefined && newestBackupAt < freshSince,
   };
 }
 
 /** Returns the backups that runs have logged on targets that are out of reach, unless they may be gone (`fate`). */
-export function listBackupsOutOfReach(runs: readonly GuestRun[], targets: readonly JobTarget[]): readonly BackupCopy[] {
-  return runs.flatMap((run) => {
-    const target = targets.find((candidate) => isOutOfReach(candidate) && candidate.storage === run.storage);
-    return target !== undefined && run.fate === 'kept' ? copyOfRun(run, target.storage) : [];
+export function listBackupsOutOfReach(results: readonly GuestResult[], targets: readonly JobTarget[]): readonly BackupCopy[] {
+  return results.flatMap((result) => {
+    const target = targets.find((candidate) => isOutOfReach(candidate) && candidate.storage === result.storage);
+    return target !== undefined && result.fate === 'kept' ? copyOfResult(result, target.storage) : [];
   });
 }
 

@@ -3,7 +3,7 @@ import { backup, judge, place } from '../../../test/support/backup-facts.ts';
 import { task } from '../../../test/support/health-facts.ts';
 import { listedSince } from '../../../test/support/last-runs.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
-import type { GuestRun } from '../../models/backups/history/history.ts';
+import type { GuestResult } from '../../models/backups/history/history.ts';
 import { statusByDay } from './by-day.ts';
 import { backupProblemReason } from './problem-reason.ts';
 
@@ -18,8 +18,14 @@ function guest(times: readonly number[], more: Partial<GuestCoverage> = {}): Gue
   return { ...none, usableCopies: times.map((time) => backup(0, { time })), ...more };
 }
 
-const ok = (ago: number): GuestRun => ({ task: task('vzdump'), time: night(ago), ok: true, why: undefined, storage: undefined });
-const failed = (ago: number, why?: string): GuestRun => ({
+const ok = (ago: number): GuestResult => ({
+  task: task('vzdump'),
+  time: night(ago),
+  ok: true,
+  why: undefined,
+  storage: undefined,
+});
+const failed = (ago: number, why?: string): GuestResult => ({
   task: task('vzdump'),
   time: night(ago),
   ok: false,
@@ -36,7 +42,12 @@ test("a day without a backup is unknown unless that day's runs are known", () =>
 
 test('a successful run counts as a backup even if the backup has since been pruned', () => {
   expect(
-    statusByDay(guest([night(1)], { runs: [ok(1), failed(2), failed(3), ok(4), ok(5)] }), 'fresh', listedSince(night(30)), NOW),
+    statusByDay(
+      guest([night(1)], { results: [ok(1), failed(2), failed(3), ok(4), ok(5)] }),
+      'fresh',
+      listedSince(night(30)),
+      NOW,
+    ),
   ).toBe('nnnnnnnnbboobf');
 });
 
@@ -46,8 +57,8 @@ test('today shows the current state of the guest', () => {
 });
 
 test('gives the most specific known reason', () => {
-  const why = (more: Partial<GuestCoverage>, ...own: readonly GuestRun[]) =>
-    backupProblemReason({ ...guest([], { ...more, runs: own }), restorable: 'old' }, NOW);
+  const why = (more: Partial<GuestCoverage>, ...own: readonly GuestResult[]) =>
+    backupProblemReason({ ...guest([], { ...more, results: own }), restorable: 'old' }, NOW);
   expect(why({}, failed(1, 'no space'), failed(2), ok(3))).toBe('last 2 runs failed: no space');
   expect(why({ mayHaveMoreFailures: true }, failed(1), failed(2))).toBe('at least the last 2 runs failed');
   expect(why({}, failed(1), failed(2))).toBe('last 2 runs failed');

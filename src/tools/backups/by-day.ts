@@ -6,7 +6,7 @@
 import { isoDate } from '../../answer/units.ts';
 import type { BackupCopy } from '../../models/backups/copy.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
-import { type BackupHistory, type GuestRun, lacksWholeLog, runsOn } from '../../models/backups/history/history.ts';
+import { type BackupHistory, type GuestResult, lacksWholeLog, runsOn } from '../../models/backups/history/history.ts';
 import type { Restorable } from '../../models/backups/restore.ts';
 import { siteOf } from '../../models/backups/safety.ts';
 import { mayHaveUnseen } from '../../models/backups/verdict.ts';
@@ -61,10 +61,10 @@ export function statusByDay(coverage: GuestCoverage, today: Restorable, history:
 /** Returns when the guest's finished backups were made, going by both its usable copies and the logs of successful runs. */
 function listBackupTimes(coverage: GuestCoverage): readonly number[] {
   const finishedCopies = coverage.usableCopies.filter(({ mayBeUnfinished }) => !mayBeUnfinished);
-  const runs = coverage.isByLogs ? coverage.runs.filter((run) => isToKnownStorage(run, coverage)) : coverage.runs;
+  const results = coverage.isByLogs ? coverage.results.filter((result) => isToKnownStorage(result, coverage)) : coverage.results;
   // `fate` says what became of a run's backup, if that is known.
-  const countedRuns = runs.filter(({ ok, fate }) => ok && (fate === undefined || fate === 'kept'));
-  return [...finishedCopies, ...countedRuns].flatMap(({ time }) => time ?? []);
+  const countedResults = results.filter(({ ok, fate }) => ok && (fate === undefined || fate === 'kept'));
+  return [...finishedCopies, ...countedResults].flatMap(({ time }) => time ?? []);
 }
 
 /**
@@ -81,7 +81,7 @@ function knownSince(history: BackupHistory, node: string): number {
  * Whether a run went to a storage that has a usable backup of the guest. If only logs are known, a run to a plain directory or
  * to a storage that is gone must not pass for a backup.
  */
-function isToKnownStorage({ isOutsideStorages, storage }: GuestRun, { usableCopies }: GuestCoverage): boolean {
+function isToKnownStorage({ isOutsideStorages, storage }: GuestResult, { usableCopies }: GuestCoverage): boolean {
   return isOutsideStorages !== true && usableCopies.some((copy) => storage === undefined || copy.storage === storage);
 }
 
@@ -113,10 +113,10 @@ export function copyCountByDay({ safety }: GuestCoverage, now: number): string |
 }
 
 /** Returns the last failure of each day that had one, as `2027-01-04: VM is locked (backup)`. The newest day comes first. */
-export function failuresByDay({ runs }: GuestCoverage, now: number): readonly string[] {
+export function failuresByDay({ results }: GuestCoverage, now: number): readonly string[] {
   const firstMidnight = (Math.floor(now / DAY) - DAYS + 1) * DAY;
-  const failedRuns = runs.filter(({ ok, time }) => !ok && time >= firstMidnight);
-  const byDate = groupBy(failedRuns, ({ time }) => isoDate(time));
+  const failedResults = results.filter(({ ok, time }) => !ok && time >= firstMidnight);
+  const byDate = groupBy(failedResults, ({ time }) => isoDate(time));
   return [...byDate].map(([date, [{ why = 'no reason given' }]]) => `${date}: ${why}`);
 }
 

@@ -18,7 +18,7 @@ export function coveragePriority(verdicts: readonly GuestCoverage[]): SortKey | 
   return priorityOf({
     critical: [countIn('none', 'no-job'), countIn('old'), count(({ copies }) => failedNewest(copies) !== undefined)],
     warning: [
-      count(({ lastRun, errors }) => lastRun?.ok === false || errors.some(isHarmful)),
+      count(({ lastResult, errors }) => lastResult?.ok === false || errors.some(isHarmful)),
       countIn('unseen'),
       countIn('fresh-without-job', 'doubtful', 'incomplete'),
     ],

@@ -8,8 +8,8 @@ import { formatElapsed } from '../../answer/units.ts';
 import { attempt } from '../../api/attempt.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
-import type { GuestRun } from '../../models/backups/history/history.ts';
-import { errorsStillRelevant, recentRunsOf } from '../../models/backups/history/history.ts';
+import type { GuestResult } from '../../models/backups/history/history.ts';
+import { errorsStillRelevant, recentResultsOf } from '../../models/backups/history/history.ts';
 import { readBackupHistory } from '../../models/backups/history/read-history.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isOnline } from '../../pve/inventory/inventory.ts';
@@ -55,7 +55,7 @@ export async function readLoggedProblems(call: Call, { guest, inventory, details
     readBackupHistory(call, inventory, { guests: [guest] }),
     attempt({ node: guest.node }, async () => copyTask && readTaskLogForSearch(call, copyTask.node, copyTask.upid)),
   ]);
-  const [lastBackup] = recentRunsOf(backupHistory.data, guest.vmid);
+  const [lastBackup] = recentResultsOf(backupHistory.data, guest.vmid);
   const problems = [
     ...(lastBackup === undefined ? [] : [...failureInJob(lastBackup), ...worstSurvivedError(lastBackup.task, lastBackup.errors)]),
     ...(copyTask === undefined ? [] : worstSurvivedError(copyTask, survivedErrors(log.data?.lines ?? []))),
@@ -66,14 +66,14 @@ export async function readLoggedProblems(call: Call, { guest, inventory, details
 }
 
 /** Reports a job for several guests that failed on this one. A failed backup of this guest alone is in its task list. */
-function failureInJob({ ok, task, why }: GuestRun): readonly LoggedProblem[] {
+function failureInJob({ ok, task, why }: GuestResult): readonly LoggedProblem[] {
   const isForSeveralGuests = task.id === undefined;
   if (ok !== false || !isForSeveralGuests) return [];
   return [{ task, error: undefined, why: shortenError(why ?? 'not finished', QUOTED_CHARS) }];
 }
 
 /** The guest's part of a backup's log gives a mode or a downtime only if the guest was suspended or stopped. */
-function findInterruption({ log, task }: GuestRun): Logged['backupInterruption'] {
+function findInterruption({ log, task }: GuestResult): Logged['backupInterruption'] {
   if (log === undefined) return undefined;
   const wasInterrupted = log.mode !== undefined || log.downtime !== undefined;
   return wasInterrupted ? { ...log, upid: task.upid } : undefined;

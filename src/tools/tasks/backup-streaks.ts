@@ -24,7 +24,7 @@ const MAX_STREAKS = 10;
  */
 export function successfulJobRuns(events: BackupEvents | undefined, tasks: readonly Task[]): readonly Task[] {
   if (events === undefined) return [];
-  const runsThatSavedGuest = events.runs.filter(({ ok }) => ok).map(({ task }): Task => ({ ...task, state: 'ok' }));
+  const runsThatSavedGuest = events.results.filter(({ ok }) => ok).map(({ task }): Task => ({ ...task, state: 'ok' }));
   return [...runsThatSavedGuest, ...tasks.filter((task) => isMultiGuestBackup(task) && task.state === 'ok')];
 }
 

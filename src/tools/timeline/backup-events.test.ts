@@ -17,7 +17,7 @@ function runsIn(texts, more, vmid = 201) {
   return historyOf([task('vzdump', { ...more, log: texts.map((text) => `INFO: ${text}`) })]).byGuest.get(vmid) ?? [];
 }
 
-const eventsOf = (runs, running) => jobBackupEvents({ runs, running, deletions: [] }, 201, SPAN);
+const eventsOf = (results, running) => jobBackupEvents({ results, running, deletions: [] }, 201, SPAN);
 
 test("a guest's backups stand once, at the longest, with its own length", () => {
   const backups = [run(1, '00:01:00'), run(2, '01:30:05'), run(3, '00:00:40')].flat();

@@ -4,7 +4,7 @@ import { greatest } from 'd3-array';
 import { formatDuration, isoMinute } from '../../answer/units.ts';
 import type { Level } from '../../logs/digest.ts';
 import { shortenError } from '../../logs/error-line.ts';
-import type { GuestRun } from '../../models/backups/history/history.ts';
+import type { GuestResult } from '../../models/backups/history/history.ts';
 import { type BackupEvents, reasonsOfEvents } from '../../models/backups/history/read-guest-events.ts';
 import type { TimelineEvent } from '../../models/incidents/timeline.ts';
 import { MAX_STATUS_CHARS, type Task } from '../../pve/tasks/read-tasks.ts';
@@ -18,7 +18,7 @@ import { taskEvents } from './task-events.ts';
  * them.
  */
 export function jobBackupEvents(events: BackupEvents, vmid: number, span: Period): readonly TimelineEvent[] {
-  const { runs, running, deletions } = events;
+  const { results, running, deletions } = events;
   const toEvent = ({ start = 0, node, upid }: Task, level: Level, what: string): TimelineEvent => ({
     kind: 'run',
     time: Math.max(start, span.from),
@@ -29,23 +29,23 @@ export function jobBackupEvents(events: BackupEvents, vmid: number, span: Period
     what: shortenError(what, MAX_STATUS_CHARS),
     upid,
   });
-  const failedRuns = runs.filter(({ ok }) => !ok);
-  const successfulRuns = runs.filter(({ ok }) => ok);
-  const longest = greatest(successfulRuns, ({ log }) => log?.took ?? 0);
+  const failedResults = results.filter(({ ok }) => !ok);
+  const successfulResults = results.filter(({ ok }) => ok);
+  const longest = greatest(successfulResults, ({ log }) => log?.took ?? 0);
   return [
     ...(running === undefined ? [] : [toEvent(running, 'info', `a job is still backing up ${vmid}`)]),
-    ...failedRuns.map(({ task, why }) => ({
+    ...failedResults.map(({ task, why }) => ({
       ...toEvent(task, 'error', `the backup of ${vmid} ${why === undefined ? "didn't finish" : `failed: ${why}`}`),
       reason: why,
     })),
-    ...(longest === undefined ? [] : [toEvent(longest.task, 'info', describeSuccesses(vmid, longest, successfulRuns))]),
+    ...(longest === undefined ? [] : [toEvent(longest.task, 'info', describeSuccesses(vmid, longest, successfulResults))]),
     ...taskEvents(deletions, span, reasonsOfEvents(events)).map((deletion) => ({ ...deletion, vmid })),
   ];
 }
 
-function describeSuccesses(vmid: number, longestRun: GuestRun, successfulRuns: readonly GuestRun[]): string {
-  const { took: seconds, downtime } = longestRun.log ?? {};
-  const runs = successfulRuns.map(({ task }) => task);
+function describeSuccesses(vmid: number, longestResult: GuestResult, successfulResults: readonly GuestResult[]): string {
+  const { took: seconds, downtime } = longestResult.log ?? {};
+  const runs = successfulResults.map(({ task }) => task);
   const upTo = runs.length === 1 ? '' : 'up to ';
   const last = isoMinute(Math.max(...runs.map(({ start = 0 }) => start)));
   const times = runs.length === 1 ? '' : ` ${timesText(runs)}, last at ${last}`;

@@ -5,14 +5,14 @@
 
 import type { Inventory } from '../../../pve/inventory/inventory.ts';
 import type { Absence } from '../copy.ts';
-import type { GuestRun } from './history.ts';
+import type { GuestResult } from './history.ts';
 
 const COMPRESSED_ARCHIVE = /\.(?:zst|gz|lzo)$/;
 /** How many times a file system that compresses, as ZFS does, may shrink an archive. */
 const MAX_SHRINKAGE = { compressed: 2, plain: 20 };
 
 /** Returns both figures if the storage can't be holding the run's archive. */
-export function findTooLarge({ log, storage, task }: GuestRun, { storages }: Inventory): Absence | undefined {
+export function findTooLarge({ log, storage, task }: GuestResult, { storages }: Inventory): Absence | undefined {
   const written = log?.archiveSize;
   if (written === undefined) return undefined;
   const used = storages.find((row) => row.storage === storage && row.node === task.node)?.used;

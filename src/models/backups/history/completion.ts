@@ -19,7 +19,7 @@ import type { Guest } from '../../../pve/inventory/inventory.ts';
 import type { Backup } from '../../../pve/storage/read-backups.ts';
 import { hasSucceeded, taskVmid, timeOfTask } from '../../../pve/tasks/read-tasks.ts';
 import { unique } from '../../../util/collections/unique.ts';
-import type { GuestRun } from './history.ts';
+import type { GuestResult } from './history.ts';
 import { type BackupHistory, type BackupRun, lacksWholeLog } from './history.ts';
 
 /**
@@ -112,7 +112,7 @@ function judgeCompletion(snapshot: Backup, runs: readonly BackupRun[], guest: Gu
 interface Candidate {
   readonly run: BackupRun;
   /** The part of its log about the snapshot's guest, if there is one. */
-  readonly guestPart: GuestRun['log'];
+  readonly guestPart: GuestResult['log'];
   /** Whether that part names this very snapshot. */
   readonly namesSnapshot: boolean;
 }

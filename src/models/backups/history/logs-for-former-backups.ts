@@ -25,7 +25,7 @@ import { bisectForLastBackups } from './bisect-logs.ts';
 import { findDueJobs, isFrequent, wasDue } from './due-jobs.ts';
 import { awaitsFirstRun } from './first-run.ts';
 import type { GuestGroup } from './guest-groups.ts';
-import { type BackupHistory, hostNodesOf, ownRunsOf } from './history.ts';
+import { type BackupHistory, hostNodesOf, ownResultsOf } from './history.ts';
 import { findCreateTaskTime, findLastRemoval } from './lineage.ts';
 import { endedSince, type Search, SPOT_CHECK_RUNS, tasksOf } from './log-search.ts';
 import { lastKeptBackupTime, searchDeletions } from './logs-for-guests.ts';
@@ -111,7 +111,7 @@ function listNewestRunsPerNode({ byNode }: BackupHistory): readonly Task[] {
 
 /** Whether the logs show a backup from the last 36 hours. */
 function hasFreshBackup(guest: Guest, history: BackupHistory): boolean {
-  return history.now - lastKeptBackupTime(ownRunsOf(history, guest)) <= MIN_AGE_WITHOUT_JOB;
+  return history.now - lastKeptBackupTime(ownResultsOf(history, guest)) <= MIN_AGE_WITHOUT_JOB;
 }
 
 /** Whether an enabled job selects the guest, has had its chance to back it up, and has a run whose log was read. */

@@ -16,16 +16,16 @@ import { isTaskType } from '../../../pve/tasks/task-types.ts';
 import { derive } from '../../../util/collections/derive.ts';
 import { nonEmpty } from '../../../util/collections/non-empty.ts';
 import { type BackupCopy, holdsDisk, isDiskless } from '../copy.ts';
-import { type BackupHistory, type GuestRun, mayHaveSaved } from './history.ts';
+import { type BackupHistory, type GuestResult, mayHaveSaved } from './history.ts';
 import { MAX_LOGS_FOR_DISK } from './log-search.ts';
-import { runThatMade, wasActiveAt } from './run-copies.ts';
+import { resultBehind, wasActiveAt } from './run-copies.ts';
 
 /** A guest, which may have been removed, and the tasks that show its past. */
 export interface GuestHistory {
   readonly guest: Pick<Guest, 'vmid' | 'type' | 'node' | 'uptime'>;
   readonly history: BackupHistory | undefined;
   /** The guest's results in the runs that were read, newest first. */
-  readonly runs: readonly GuestRun[];
+  readonly results: readonly GuestResult[];
   readonly nodes: readonly Pick<Node, 'node' | 'status'>[];
 }
 
@@ -49,11 +49,11 @@ export function findUnreadLogs(
 }
 
 /** Returns undefined if the log of a listed backup was read, or if the backup itself wasn't. */
-function findUnreadLogsOf(copy: BackupCopy, { guest, history, runs, nodes }: GuestHistory): UnreadLogs | undefined {
+function findUnreadLogsOf(copy: BackupCopy, { guest, history, results, nodes }: GuestHistory): UnreadLogs | undefined {
   const { time, source } = copy;
   if (history === undefined || time === undefined || source === 'group') return undefined;
   if (source === 'log') return { isLogUnread: mayBeRemovedUnseen(copy, guest, history), logsToRead: [] };
-  if (runThatMade(copy, runs) !== undefined) return undefined;
+  if (resultBehind(copy, results) !== undefined) return undefined;
   const unread = derive(history, listUnreadTasks).filter(
     (task) => wasActiveAt(task, time) && mayHaveSaved(task, guest, history.now) && isOnline(nodes, task.node),
   );

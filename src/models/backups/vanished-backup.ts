@@ -6,31 +6,31 @@
 
 import { MINUTE } from '../../util/time/durations.ts';
 import type { BackupCopy } from './copy.ts';
-import type { GuestRun } from './history/history.ts';
-import { runThatMade } from './history/run-copies.ts';
+import type { GuestResult } from './history/history.ts';
+import { resultBehind } from './history/run-copies.ts';
 
 /**
  * Returns the guest's last successful run if the backup that it made is gone.
  *
  * @param wouldBeListed whether a complete list of the run's storage was read after the run had ended
  */
-export function findVanishedRun(
-  runs: readonly GuestRun[],
+export function findVanishedBackup(
+  results: readonly GuestResult[],
   copies: readonly BackupCopy[],
-  wouldBeListed: (run: GuestRun) => boolean,
-): GuestRun | undefined {
-  const run = runs.find(({ ok }) => ok);
-  if (run === undefined) return undefined;
+  wouldBeListed: (result: GuestResult) => boolean,
+): GuestResult | undefined {
+  const result = results.find(({ ok }) => ok);
+  if (result === undefined) return undefined;
   // The logs say that it was deleted, or lies in a directory that its storage no longer uses. A list that has it overrules them.
-  const isGoneByLogs = run.fate === 'deleted' || run.fate === 'astray';
+  const isGoneByLogs = result.fate === 'deleted' || result.fate === 'astray';
   if (isGoneByLogs) {
-    const isListedAnyway = runThatMade(copies[0], runs) === run;
-    return isListedAnyway ? undefined : run;
+    const isListedAnyway = resultBehind(copies[0], results) === result;
+    return isListedAnyway ? undefined : result;
   }
   // Otherwise it is gone if a complete list has neither this backup nor a newer one.
   const isThereOrReplaced = copies.some(
-    (copy) => copy.time === undefined || copy.time >= run.time - MINUTE || runThatMade(copy, runs) === run,
+    (copy) => copy.time === undefined || copy.time >= result.time - MINUTE || resultBehind(copy, results) === result,
   );
-  if (isThereOrReplaced || run.isOutsideStorages === true) return undefined;
-  return wouldBeListed(run) ? run : undefined;
+  if (isThereOrReplaced || result.isOutsideStorages === true) return undefined;
+  return wouldBeListed(result) ? result : undefined;
 }
