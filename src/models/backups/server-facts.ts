@@ -1,6 +1,6 @@
 /** Completes what the cluster lists of backups that lie on a backup server. */
 
-import type { ReadProblem } from '../../api/reading.ts';
+import { type Gaps, type ReadProblem, ranOutOfTime } from '../../api/reading.ts';
 import { parseVerification } from '../../pbs/snapshots/verification.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -43,17 +43,20 @@ function whyServerUnread(
   definitions: readonly StorageDefinition[],
 ): BackupCopy['server'] {
   const site = listing?.sitesOfUnjoinedStorages.get(storage);
-  if (site !== undefined)
-    return listing?.gaps.problems.some((problem) => leavesSiteUnread(problem, site)) ? 'silent' : 'not-asked';
+  if (listing !== undefined && site !== undefined) return mayBeUnreadForNow(site, listing.gaps) ? 'silent' : 'not-asked';
   const isOnServer = definitions.some((definition) => definition.storage === storage && definition.plugin === 'pbs');
   return isOnServer ? 'not-asked' : undefined;
 }
 
-/** Whether a server's temporary problem may be why this site wasn't listed. */
+function mayBeUnreadForNow(site: string, gaps: Gaps): boolean {
+  return ranOutOfTime(gaps) || gaps.problems.some((problem) => leavesSiteUnread(problem, site));
+}
+
+/** Whether a temporary problem may be why this site wasn't listed. */
 function leavesSiteUnread({ kind, where: { server, datastore } }: ReadProblem, site: string): boolean {
-  if (server === undefined || PERMANENT_PROBLEMS.has(kind)) return false;
-  // Storages are matched to a server by its certificate. If the whole server fails, that is unknown, so any site may be on it.
-  if (datastore === undefined) return true;
+  if (PERMANENT_PROBLEMS.has(kind)) return false;
+  // Storages are matched to a server by its certificate. If the server or the storages' settings fail, any site may be on it.
+  if (server === undefined || datastore === undefined) return true;
   const withoutNamespace = datastore.replace(/\/.*/, '');
   return site === siteAt({ server, datastore: withoutNamespace });
 }
