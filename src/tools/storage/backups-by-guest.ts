@@ -2,6 +2,7 @@ import { bytes, int, list, type RowOf, text, time } from '../../answer/spec.ts';
 import { isoDate } from '../../answer/units.ts';
 import { whyUnusable } from '../../models/backups/backup-flaws.ts';
 import type { BackupCopy } from '../../models/backups/copy.ts';
+import { MAY_PREDATE } from '../../models/backups/coverage-issues.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { unique } from '../../util/collections/unique.ts';
@@ -24,7 +25,11 @@ export const backupColumns = {
  * @param now seconds since the epoch
  */
 export function backupsByGuest(
-  volumes: readonly { readonly backup: BackupCopy | undefined; readonly guest: string | undefined }[],
+  volumes: readonly {
+    readonly backup: BackupCopy | undefined;
+    readonly guest: string | undefined;
+    readonly mayPredate?: boolean;
+  }[],
   now: number,
 ): readonly RowOf<typeof backupColumns>[] {
   const rows = [...groupBy(volumes, ({ backup, guest }) => `${backup?.vmid}\n${guest}`).values()].map((group) => {
@@ -41,7 +46,7 @@ export function backupsByGuest(
       newest: finished[0]?.time,
       newest_size: finished[0]?.size,
       storages: unique(newestFirst.map(({ storage }) => storage)).sort(),
-      issues: nonEmpty(flaws),
+      issues: nonEmpty(group.some(({ mayPredate }) => mayPredate) ? [...flaws, MAY_PREDATE] : flaws),
       protected: newestFirst.filter((backup) => backup.protected === true).length || undefined,
     };
   });

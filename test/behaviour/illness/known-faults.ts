@@ -4,11 +4,6 @@
  */
 const deadlines = (first: number, last: number) => Array.from({ length: last - first + 1 }, (_, at) => `deadline ${first + at}`);
 
-const DATASTORE = [
-  ...['groups', 'namespace', 'snapshots', 'status'].map((list) => `pbs:/admin/datastore/{store}/${list}`),
-  ...['/storage', 'pbs:/admin/gc', 'storage main fails', 'storage main hangs', 'storage main is off'],
-];
-const TASKS_OF_PVE1 = ['/nodes/{node}/tasks', 'node pve1 is unreachable', 'node pve1 hangs'];
 const CEPH = ['/storage', '/cluster/ceph/status', ...['crush', 'osd', 'pool'].map((list) => `/nodes/{node}/ceph/${list}`)];
 const ACCESS = { 'review_access {}': ['/access/acl', '/access/roles'] };
 const MORE_ACCESS = {
@@ -20,66 +15,21 @@ const MORE_ACCESS = {
 
 const IN_BACKUPS = [
   {
-    what: "A backup that failed verification counts as fresh and covered if its datastore can't be read.",
-    shows: /from doubtful to covered|good news: All 20/,
+    what: "If the token is refused, the backup server counts as not connected. The logs don't show a failed verification.",
+    shows: /from doubtful to covered|from unknown to yes|good news: All 20/,
     trials: {
       'answers on the company': {
-        'check_backup_coverage {}': DATASTORE,
-        'check_backup_coverage {"state":"stale"}': [...DATASTORE, 'pbs:/admin/datastore', 'pbs:/nodes/localhost/status'],
-        'check_backup_coverage {"max_age":"2d"}': [...DATASTORE, 'pbs:/admin/datastore'],
-        'check_backup_coverage {"since":"30d"}': [...DATASTORE, 'pbs:/access/permissions', 'pbs:/nodes/localhost/status'],
-        'check_backup_coverage {"fields":["vmid","days","reason"]}': [...DATASTORE, 'pbs:/access/permissions'],
-        'check_backup_coverage {"since":"2000-01-01T00:00:00Z"}': [...DATASTORE, 'pbs:/nodes/localhost/status'],
+        'check_backup_coverage {}': ['/storage'],
+        'check_backup_coverage {"state":"stale"}': ['/storage', 'pbs:/admin/datastore', 'pbs:/admin/datastore/{store}/snapshots'],
+        'check_backup_coverage {"max_age":"2d"}': ['/storage', 'pbs:/admin/datastore'],
+        'check_backup_coverage {"since":"30d"}': ['/storage', 'pbs:/access/permissions'],
+        'check_backup_coverage {"fields":["vmid","days","reason"]}': [
+          'pbs:/access/permissions',
+          'pbs:/admin/datastore/{store}/groups',
+          'pbs:/admin/datastore/{store}/snapshots',
+        ],
         'list_guests {"fields":["disks","disk_size","iso","clone_of","created","stopped_since","notes","snapshots","last_backup","backup_state","backup_source"]}':
-          DATASTORE,
-      },
-    },
-  },
-  {
-    what: 'A guest "has no backup on the storages checked", although no storage was asked.',
-    shows: /absence: .* has no backup/,
-    trials: {
-      'answers on the company': {
-        'get_guest {"vmid":100,"guest_type":"qemu"}': deadlines(1, 10),
-        'get_guest {"vmid":208,"sections":["agent","backups"]}': [...deadlines(1, 7), 'requests take 6500 ms'],
-      },
-      'answers in the office': {
-        'get_guest {"vmid":500}': ['/access/permissions', ...deadlines(1, 9)],
-        'get_guest {"vmid":500,"sections":["backups"]}': ['/access/permissions', ...deadlines(1, 6), 'requests take 6500 ms'],
-      },
-      'answers in the barn': {
-        'get_guest {"vmid":100}': ['/access/permissions', ...deadlines(1, 10)],
-        'get_guest {"vmid":100,"sections":["backups"]}': ['/access/permissions', ...deadlines(1, 3), 'requests take 6500 ms'],
-      },
-    },
-  },
-  {
-    what: "An earlier guest's backups count as those of guest 204, without a doubt, if its node's tasks can't be read.",
-    shows: /\[204.*backups changes from 1 to 3/,
-    trials: {
-      'answers on the simulator': {
-        'check_backup_coverage {}': TASKS_OF_PVE1,
-        'check_backup_coverage {"pool":"prod"}': TASKS_OF_PVE1,
-        'check_backup_coverage {"max_age":"2d"}': TASKS_OF_PVE1,
-        'list_storage_content {"content":"backup"}': [
-          ...TASKS_OF_PVE1,
-          ...[18, 21, 22, 29].map((after) => `deadline ${after}`),
-          'requests take 2500 ms',
-        ],
-      },
-    },
-  },
-  {
-    what: 'The alarm that all backup jobs are disabled waits for an outage that has nothing to do with it.',
-    shows: /instead of critical on morning 2/,
-    trials: {
-      'real faults during outages': {
-        'all backup jobs are disabled': [
-          'the spare node is off',
-          'a node with other guests is off',
-          'an unused backup storage is off',
-          "another guest's configuration fails",
-        ],
+          ['pbs:/admin/datastore/{store}/namespace', 'pbs:/admin/gc'],
       },
     },
   },
