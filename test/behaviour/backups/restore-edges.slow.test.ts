@@ -1,0 +1,25 @@
+/** "Can I restore it?" where a node is offline, a loss is old, or a list names a container's backups. */
+
+import { expect, test } from 'vitest';
+import { RestoreWorld } from './restore-world.ts';
+
+const [VM, CT] = [100, 101];
+
+/** All guests have been backed up for three nights. */
+function worldFor(view, storage, job = {}, container = {}) {
+  const world = new RestoreWorld(view);
+  Object.assign(world.guest(CT), container);
+  world.addJob('nightly', world[storage], job);
+  world.nights(3);
+  return world;
+}
+
+const rowOf = async (world, vmid) => (await world.tryToAsk('check_backup_coverage', { vmid })).guests[0];
+
+test("get_guest gives no no while an offline node's own storage may hold a backup", async () => {
+  const world = worldFor('lists', 'local');
+  world.migrate(world.guest(VM));
+  world.offline.add('n1');
+  const { restore } = await world.tryToAsk('get_guest', { vmid: VM });
+  expect([restore.can_restore, (await rowOf(world, VM)).can_restore]).toEqual(['unknown', 'unknown']);
+});
