@@ -41,7 +41,7 @@ export function failedRestoreText({ failedRestore }: RestoreVerdict, now: number
 }
 
 /** For example, `storage usb (disabled) wasn't listed`. */
-export function unsearchedText({ unsearched }: RestoreVerdict): string | undefined {
+export function unsearchedText({ unsearched }: Pick<RestoreVerdict, 'unsearched'>): string | undefined {
   if (unsearched.length === 0) return undefined;
   const names = inSentence(unsearched, 'and', MAX_NAMED_STORAGES);
   return unsearched.length === 1 ? `storage ${names} wasn't listed` : `storages ${names} weren't listed`;

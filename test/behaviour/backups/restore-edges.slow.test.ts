@@ -23,3 +23,14 @@ test("get_guest gives no no while an offline node's own storage may hold a backu
   const { restore } = await world.tryToAsk('get_guest', { vmid: VM });
   expect([restore.can_restore, (await rowOf(world, VM)).can_restore]).toEqual(['unknown', 'unknown']);
 });
+
+test.each([
+  ['backup', true],
+  ['iso', false],
+])("a lost node's answer names a disabled storage only if it is for backups: %s", async (content, isNamed) => {
+  const world = worldFor('lists', 'pbs');
+  Object.assign(world.pbs, { state: 'disabled', content });
+  world.offline.add('n1');
+  const { summary } = await world.tryToAsk('get_node_status', { node: 'n1' });
+  expect(summary.includes('pbs (disabled)')).toBe(isNamed);
+});
