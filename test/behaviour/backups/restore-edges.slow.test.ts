@@ -1,6 +1,7 @@
 /** "Can I restore it?" where a node is offline, a loss is old, or a list names a container's backups. */
 
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import { volumeOf } from '../../support/backup-world.ts';
 import { RestoreWorld } from './restore-world.ts';
 
 const [VM, CT] = [100, 101];
@@ -33,4 +34,26 @@ test.each([
   world.offline.add('n1');
   const { summary } = await world.tryToAsk('get_node_status', { node: 'n1' });
   expect(summary.includes('pbs (disabled)')).toBe(isNamed);
+});
+
+describe.each(['preview', 'lists'])('with %s', (view) => {
+  test.each([10, 20])('a disk that was lost %i nights ago is found in the last backup that holds it', async (nights) => {
+    const world = worldFor(view, 'nas', { keep: 30 });
+    const withDisk = volumeOf(world.guest(VM).lastArchive);
+    world.guest(VM).hasNoDisk = true;
+    world.nights(nights);
+    const { guests } = await world.tryToAsk('check_backup_coverage', {});
+    const { restore } = await world.tryToAsk('get_guest', { vmid: VM });
+    for (const row of [await rowOf(world, VM), guests.find(({ vmid }) => vmid === VM), restore])
+      expect(row).toMatchObject({ can_restore: 'yes', volid: withDisk });
+  });
+
+  test("a VM that never had a disk keeps its yes, and doesn't cost a log for each backup", async () => {
+    const world = new RestoreWorld(view);
+    world.guest(VM).hasNoDisk = true;
+    world.addJob('nightly', world.nas, { keep: 30 });
+    world.nights(25);
+    expect(await rowOf(world, VM)).toMatchObject({ can_restore: 'yes', volid: volumeOf(world.guest(VM).lastArchive) });
+    expect(world.requests.filter(({ path }) => path.endsWith('/log')).length).toBeLessThanOrEqual(9);
+  });
 });

@@ -40,12 +40,23 @@ export function findUnreadLogs(
   candidates: readonly BackupCopy[],
   past: GuestHistory,
 ): UnreadLogs {
-  const relevant = isDiskless(backup) ? candidates.slice(0, MAX_LOGS_FOR_DISK) : [backup];
-  const unread = relevant.flatMap((copy) => (copy && findUnreadLogsOf(copy, past)) ?? []);
+  const findUnread = (copies: readonly (BackupCopy | undefined)[]) =>
+    copies.flatMap((copy) => (copy && findUnreadLogsOf(copy, past)) ?? []);
+  const unread = findUnread(isDiskless(backup) ? sampleForDisk(candidates, past) : [backup]);
+  // Once a backup with a disk is found behind empty ones, those in between may hold it too.
+  const isBetween = ({ time = 0, volumes }: BackupCopy): boolean => volumes === undefined && time > (backup?.time ?? 0);
+  const between = holdsDisk(backup) && isDiskless(candidates[0]) ? candidates.filter(isBetween) : [];
   return {
     isLogUnread: unread.some(({ isLogUnread }) => isLogUnread),
-    logsToRead: unread.flatMap(({ logsToRead }) => logsToRead),
+    logsToRead: [...unread, ...findUnread(between)].flatMap(({ logsToRead }) => logsToRead),
   };
+}
+
+/** Returns the newest backups, and the oldest whose disks can still be found out, since a disk may have been lost weeks ago. */
+function sampleForDisk(candidates: readonly BackupCopy[], past: GuestHistory): readonly (BackupCopy | undefined)[] {
+  const hasLog = (copy: BackupCopy): boolean => (findUnreadLogsOf(copy, past)?.logsToRead.length ?? 0) > 0;
+  const oldest = candidates.findLast((copy) => copy.volumes !== undefined || hasLog(copy));
+  return [...candidates.slice(0, MAX_LOGS_FOR_DISK), oldest?.volumes === undefined ? oldest : undefined];
 }
 
 /** Returns undefined if the log of a listed backup was read, or if the backup itself wasn't. */
