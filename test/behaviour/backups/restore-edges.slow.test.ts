@@ -16,6 +16,7 @@ function worldFor(view, storage, job = {}, container = {}) {
 }
 
 const rowOf = async (world, vmid) => (await world.tryToAsk('check_backup_coverage', { vmid })).guests[0];
+const warnsOfOverwriting = ({ summary, notes = [] }) => /restor\w+ over (?:a )?container/i.test([summary, ...notes].join(' '));
 
 test("get_guest gives no no while an offline node's own storage may hold a backup", async () => {
   const world = worldFor('lists', 'local');
@@ -56,4 +57,11 @@ describe.each(['preview', 'lists'])('with %s', (view) => {
     expect(await rowOf(world, VM)).toMatchObject({ can_restore: 'yes', volid: volumeOf(world.guest(VM).lastArchive) });
     expect(world.requests.filter(({ path }) => path.endsWith('/log')).length).toBeLessThanOrEqual(9);
   });
+});
+
+test("a backup's log shows what a restore over the container deletes, if nothing else can", async () => {
+  const world = worldFor('lists', 'nas', {}, { savesData: false });
+  world.fails = ({ path }) => /included_volumes|\/lxc\//.test(path);
+  const answer = await world.tryToAsk('check_backup_coverage', { vmid: CT });
+  expect([answer.guests[0].can_restore, warnsOfOverwriting(answer)]).toEqual(['unknown', true]);
 });
