@@ -4,9 +4,10 @@ import { inSentence } from '../../answer/units.ts';
 import { eachGuest } from '../../api/fan-out.ts';
 import { type Gaps, type Reading, withGaps } from '../../api/reading.ts';
 import { leftOutByConfig } from '../../models/backups/left-out.ts';
-import { overwritingText } from '../../models/backups/overwriting.ts';
+import { OVERWRITING_RULE, overwritingText } from '../../models/backups/overwriting.ts';
 import { readRunningConfig } from '../../models/backups/read-creation-times.ts';
 import type { Call } from '../../pve/api/call.ts';
+import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { unique } from '../../util/collections/unique.ts';
@@ -35,15 +36,18 @@ export async function readRestoreNotes(
 ): Promise<Reading<readonly string[]>> {
   if (vmid === undefined) return withGaps([]);
   const namesBackup = listed.some(({ volumes }) => volumes.some(({ backup }) => backup !== undefined));
-  const containers = inventory.guests.filter(
-    (guest) => guest.vmid === vmid && guest.type === 'lxc' && isOnline(inventory.nodes, guest.node),
-  );
-  const configs = await eachGuest(call, namesBackup && call.guestSettings ? containers : [], readRunningConfig);
+  const containers = inventory.guests.filter((guest) => namesBackup && guest.vmid === vmid && guest.type === 'lxc');
+  const readable = containers.filter(({ node }) => call.guestSettings && isOnline(inventory.nodes, node));
+  const configs = await eachGuest(call, readable, readRunningConfig);
   const lacking = configs.results.map(({ item, data }) => ({ guest: item, lacks: leftOutByConfig(data, definitions) }));
-  return withGaps(
-    said([overwritingText(lacking), hidesBackups(gaps) && listingCommandText(vmid, listed)]).map(asSentence),
-    configs.gaps,
-  );
+  // A mount point that backups include today may be missing from earlier ones, or be skipped by `exclude-path`.
+  const mayHaveMounts = containers.some((guest) => configs.byItem.get(guest)?.disks.some(isMountPoint) ?? true);
+  const warning = overwritingText(lacking) ?? (mayHaveMounts && OVERWRITING_RULE);
+  return withGaps(said([warning, hidesBackups(gaps) && listingCommandText(vmid, listed)]).map(asSentence), configs.gaps);
+}
+
+function isMountPoint({ kind }: GuestDisk): boolean {
+  return kind === 'mount';
 }
 
 function listingCommandText(vmid: number, listed: readonly StorageVolumes[]): string | undefined {

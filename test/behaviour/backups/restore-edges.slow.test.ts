@@ -65,3 +65,33 @@ test("a backup's log shows what a restore over the container deletes, if nothing
   const answer = await world.tryToAsk('check_backup_coverage', { vmid: CT });
   expect([answer.guests[0].can_restore, warnsOfOverwriting(answer)]).toEqual(['unknown', true]);
 });
+
+describe("a list of one container's backups warns of restoring over it", () => {
+  const listOf = (world, vmid) => world.tryToAsk('list_storage_content', { vmid, content: 'backup' });
+
+  test('if its volume was included only after the last backup', async () => {
+    const world = worldFor('lists', 'nas', {}, { savesData: false });
+    world.guest(CT).savesData = true;
+    expect([await listOf(world, CT), await listOf(world, VM)].map(warnsOfOverwriting)).toEqual([true, false]);
+  });
+
+  test('if its node is offline', async () => {
+    const world = worldFor('lists', 'nas', {}, { savesData: false });
+    world.offline.add('n1');
+    expect([await listOf(world, CT), await listOf(world, VM)].map(warnsOfOverwriting)).toEqual([true, false]);
+  });
+
+  test('but not if it has only a root disk', async () => {
+    const world = worldFor('lists', 'nas');
+    const { override } = world;
+    const rootOnly = [{ key: 'rootfs', value: 'tank:subvol-101-disk-0,size=8G' }];
+    world.override = (path, ...rest) => (path.endsWith('/pending') ? rootOnly : override(path, ...rest));
+    expect(warnsOfOverwriting(await listOf(world, CT))).toBe(false);
+  });
+
+  test('on a backup server', async () => {
+    const world = worldFor('server', 'pbs', {}, { savesData: false });
+    const snapshotsOf = (vmid) => world.tryToAsk('list_backup_snapshots', { vmid });
+    expect([await snapshotsOf(CT), await snapshotsOf(VM)].map(warnsOfOverwriting)).toEqual([true, false]);
+  });
+});
