@@ -18,7 +18,7 @@ function worldFor(view, storage, job = {}, container = {}) {
 const rowOf = async (world, vmid) => (await world.tryToAsk('check_backup_coverage', { vmid })).guests[0];
 const warnsOfOverwriting = ({ summary, notes = [] }) => /restor\w+ over (?:a )?container/i.test([summary, ...notes].join(' '));
 
-test("get_guest gives no no while an offline node's own storage may hold a backup", async () => {
+test("get_guest leaves the verdict open while an offline node's own storage may hold a backup", async () => {
   const world = worldFor('lists', 'local');
   world.migrate(world.guest(VM));
   world.offline.add('n1');
@@ -94,4 +94,17 @@ describe("a list of one container's backups warns of restoring over it", () => {
     const snapshotsOf = (vmid) => world.tryToAsk('list_backup_snapshots', { vmid });
     expect([await snapshotsOf(CT), await snapshotsOf(VM)].map(warnsOfOverwriting)).toEqual([true, false]);
   });
+});
+
+test("get_guest doesn't put a storage's backups in doubt for the note on one of them", async () => {
+  const world = worldFor('lists', 'nas');
+  const nightly = volumeOf(world.guest(VM).lastArchive);
+  world.backUpNow(world.guest(VM), world.nas);
+  const manual = volumeOf(world.guest(VM).lastArchive);
+  const { override } = world;
+  const withNote = (row) => ({ ...row, notes: row.volid === manual ? 'test' : `g${row.vmid}` });
+  world.override = (path, ...rest) =>
+    path.endsWith('/content') ? override(path, ...rest).map(withNote) : override(path, ...rest);
+  const { restore, summary } = await world.tryToAsk('get_guest', { vmid: VM, sections: ['backups'] });
+  expect([restore.volid, /backups on nas are in doubt/.test(summary)]).toEqual([nightly, false]);
 });
