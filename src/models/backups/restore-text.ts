@@ -33,7 +33,7 @@ function unreadLogText(backup: BackupCopy | undefined): string {
 }
 
 /** For example, `a restore of its backup to VMID 900 failed 30 min ago: out of space`. */
-export function failedRestoreText({ failedRestore }: RestoreVerdict, now: number): string | undefined {
+function failedRestoreText({ failedRestore }: RestoreVerdict, now: number): string | undefined {
   if (failedRestore === undefined) return undefined;
   const { task, why } = failedRestore;
   const statement = `a restore of its backup to VMID ${task.id} failed ${formatAge(task.end ?? now, now * 1000)}`;

@@ -23,7 +23,7 @@ const HARMLESS_ERRORS = [
   /storage '[^']+' does not support/,
 ];
 
-export interface FailedRestore {
+interface FailedRestore {
   readonly task: Task;
   readonly why: string | undefined;
   /** False if the error is plainly about the target, or the user has stopped the restore. */
