@@ -62,6 +62,10 @@ const CASES = {
     fault: (lab) => lab.addGuest(103, { backupAges: [9 * DAY] }),
     mainRead: /prunebackups$|content$/,
   },
+  'Can I restore it?': {
+    fault: (lab) => Object.assign(lab.guests[1], { backupAges: [] }),
+    mainRead: /prunebackups$|content$/,
+  },
   'Can I reboot it now?': { fault: (lab) => lab.addGuest(103), mainRead: /\{vmid\}\/(?:config|pending)$/ },
   'Is a reboot safe after its plan?': {
     fault: (lab) => lab.offlineNodes.push('pve3'),
