@@ -38,17 +38,20 @@ export async function createMorningsJudge(scene: Scene, usual: ReportData) {
   const usuallyAnnounced = new Set(announcedBy(reportOn(1, scene, usual, beforeAlarms).news));
 
   /** Lists the real alarms that the report finds despite the illness, but doesn't announce. */
-  function heldAlarms(ill: ReportData): readonly string[] {
+  function heldAlarms(ill: ReportData, { kind, node }: Illness): readonly string[] {
     const { news } = reportOn(1, scene, ill, beforeAlarms);
     const announced = announcedBy(news);
     const found = news.saved.findings.filter((finding) => finding.severity !== 'info' && usuallyAnnounced.has(faultKey(finding)));
-    const held = found.filter((finding) => !announced.includes(faultKey(finding)));
+    // A node that is off can cause alarms about its own guests: it doesn't say which are templates, which need no backup.
+    const isOnLostNode = (finding) => kind === 'is off' && node !== undefined && finding.node === node;
+    const held = found.filter((finding) => !announced.includes(faultKey(finding)) && !isOnLostNode(finding));
     return held.map(({ severity, check, on }) => `holds back ${severity} ${check} ${on}`);
   }
 
   return async (illness: Illness): Promise<readonly string[]> => {
     const { result: ill, answered } = await readReport(scene, illness);
-    if (!('error' in ill)) return [...falseNews(scene, { first, usual, ill, listedOnlyByServer }, illness), ...heldAlarms(ill)];
+    if (!('error' in ill))
+      return [...falseNews(scene, { first, usual, ill, listedOnlyByServer }, illness), ...heldAlarms(ill, illness)];
     const hasInventory = answered.some(({ endpoint }) => endpoint === '/cluster/resources');
     return hasInventory ? [`no report: ${ill.error.split('\n')[0]}`] : [];
   };
