@@ -35,11 +35,11 @@ async function relay(route, request) {
   const url = new URL(request.url());
   const headers = { ...request.headers(), host: url.host };
   url.hostname = '127.0.0.1';
-  try {
-    // Like a browser, this retries once if the server has just closed an idle connection.
-    await route.fulfill({ response: await route.fetch({ url: url.href, headers, timeout: 0, maxRedirects: 0, maxRetries: 1 }) });
-  } catch {
-    // The server has gone, and the page sees a failed request; or the page has gone.
-    await route.abort('connectionfailed');
-  }
+  // Like a browser, this retries once if the server has just closed an idle connection.
+  const reply = route.fetch({ url: url.href, headers, timeout: 0, maxRedirects: 0, maxRetries: 1 }).then(
+    (response) => route.fulfill({ response }),
+    () => route.abort('connectionfailed'),
+  );
+  // A reply can't be delivered if its page has been closed meanwhile.
+  await reply.catch(() => undefined);
 }
