@@ -44,7 +44,11 @@ export async function createMorningsJudge(scene: Scene, usual: ReportData) {
     const found = news.saved.findings.filter((finding) => finding.severity !== 'info' && usuallyAnnounced.has(faultKey(finding)));
     // A node that is off can cause alarms about its own guests: it doesn't say which are templates, which need no backup.
     const isOnLostNode = (finding) => kind === 'is off' && node !== undefined && finding.node === node;
-    const held = found.filter((finding) => !announced.includes(faultKey(finding)) && !isOnLostNode(finding));
+    // Without its details, a failed task can't be told from one that the last report knew.
+    const mayBeKnown = ({ check, on }) => news.comparison.carried.some((old) => old.check === check && old.on === on);
+    const held = found.filter(
+      (finding) => !announced.includes(faultKey(finding)) && !isOnLostNode(finding) && !mayBeKnown(finding),
+    );
     return held.map(({ severity, check, on }) => `holds back ${severity} ${check} ${on}`);
   }
 
