@@ -73,7 +73,8 @@ async function addGroupSharing(
   reading: Reading<ServerListing | undefined>,
 ): Promise<Reading<ServerListing | undefined>> {
   const { data: listing } = reading;
-  if (listing === undefined) return reading;
+  // No server was asked if the storages' settings couldn't be read, and comparing clusters needs them too.
+  if (listing === undefined || listing.identities.length === 0) return reading;
   return withGaps({ ...listing, sharing: await readGroupSharing(call, listing) }, reading);
 }
 

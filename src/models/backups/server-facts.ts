@@ -6,7 +6,7 @@ import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { doubtfulAmong } from '../backup-server/damage.ts';
 import type { BackupCopy } from './copy.ts';
-import { type ServerListing, siteAt } from './servers/listing.ts';
+import { type ServerListing, siteAt, UNREAD_SITE } from './servers/listing.ts';
 
 /** After these problems, a server is treated as if it weren't configured. Any other problem is temporary. */
 const PERMANENT_PROBLEMS: ReadonlySet<ReadProblem['kind']> = new Set(['forbidden', 'not-found', 'unsupported-by-this-release']);
@@ -49,14 +49,14 @@ function whyServerUnread(
 }
 
 function mayBeUnreadForNow(site: string, gaps: Gaps): boolean {
-  return ranOutOfTime(gaps) || gaps.problems.some((problem) => leavesSiteUnread(problem, site));
+  return site === UNREAD_SITE || ranOutOfTime(gaps) || gaps.problems.some((problem) => leavesSiteUnread(problem, site));
 }
 
 /** Whether a temporary problem may be why this site wasn't listed. */
 function leavesSiteUnread({ kind, where: { server, datastore } }: ReadProblem, site: string): boolean {
-  if (PERMANENT_PROBLEMS.has(kind)) return false;
-  // Storages are matched to a server by its certificate. If the server or the storages' settings fail, any site may be on it.
-  if (server === undefined || datastore === undefined) return true;
+  if (server === undefined || PERMANENT_PROBLEMS.has(kind)) return false;
+  // Storages are matched to a server by its certificate. If the whole server fails, that is unknown, so any site may be on it.
+  if (datastore === undefined) return true;
   const withoutNamespace = datastore.replace(/\/.*/, '');
   return site === siteAt({ server, datastore: withoutNamespace });
 }
