@@ -68,7 +68,12 @@ test.each([
   ['get_guest', { vmid: 109 }, /\nCeph mon\.hv2 is out of quorum, which can affect VM 109\.$/, barn],
   ['get_guest', { vmid: 106 }, /went down without a shutdown.*\n(?!.*without a shutdown)/, barn],
   ['get_guest', { vmid: 532 }, /It can't start.*\nBackup job .* is failing\.$/, office],
-  ['get_guest', { vmid: 560 }, /is running\. No backup of it was found, but .* qnap-alt \(disabled\).*\nNo other problems/, office],
+  [
+    'get_guest',
+    { vmid: 560 },
+    /is running\. No backup of it was found, but .* qnap-alt \(disabled\).*\nNo other problems/,
+    office,
+  ],
   ['get_guest', { vmid: 104, sections: ['migration'] }, /can't migrate: HA has frozen it\.\n(?!In the way)/, mill],
   ['get_guest_status', { vmid: 100 }, /7% of its CPUs\.\n.*100% is the host's view/, shed],
   ['get_node_status', { node: 'hv2' }, /in maintenance mode\. .*out of quorum\.\n(?!.*mon\.hv2)/, barn],
