@@ -46,6 +46,11 @@ export function eachSourceOnce(triedElsewhere: readonly string[] = []): Choice {
   };
 }
 
+/** For work that shares most of its code with other work, in which the nodes and storages fail. */
+export function onlyEndpoints(choose: Choice): Choice {
+  return (all, seed) => choose(all, seed).filter((illness) => 'endpoint' in illness);
+}
+
 /** For `npm test`, which only shows that the sweeps work. */
 export function sampleOf(count: number): Choice {
   return (all, seed) => {

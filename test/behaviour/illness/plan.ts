@@ -1,7 +1,7 @@
 /** Lists the sweeps: which cluster each makes ill, and which of its trials CI runs. */
 import { toolNamed } from '../../support/tool-named.ts';
 import { readsOf } from '../../support/tool-reads.ts';
-import { eachSourceOnce, sampleOf } from './choices.ts';
+import { eachSourceOnce, onlyEndpoints, sampleOf } from './choices.ts';
 import { readReport } from './judge-mornings.ts';
 import { realFaultTrials } from './real-faults.ts';
 import { company, recorded, type Scene, simulated } from './scenes.ts';
@@ -12,26 +12,34 @@ const office = () => recorded('office-audit', { hasBackupServer: true });
 const barn = () => recorded('barn');
 const garage = () => recorded('garage');
 
-async function answers(scene: Scene) {
-  const trials = [];
-  for (const tool of Object.keys(scene.calls)) {
+/** Returns the endpoints that the reports on these clusters read. */
+async function endpointsOf(scenes: readonly Scene[]): Promise<readonly string[]> {
+  const endpoints = [];
+  for (const scene of scenes) endpoints.push(...(await readReport(scene)).answered.map(({ endpoint }) => endpoint));
+  return endpoints;
+}
+
+/** @param smaller check_health is costly, so in CI it leaves the endpoints of these clusters to them */
+async function answers(scene: Scene, smaller: readonly Scene[] = []) {
+  const choices = {
+    check_health: eachSourceOnce(await endpointsOf(smaller)),
     // The overview shows the examination that check_health makes.
-    const triedElsewhere = tool === 'get_cluster_overview' ? readsOf(toolNamed('check_health')) : [];
-    trials.push(...(await prepareAnswers(scene, tool, eachSourceOnce(triedElsewhere))));
-  }
+    get_cluster_overview: onlyEndpoints(eachSourceOnce(readsOf(toolNamed('check_health')))),
+  };
+  const trials = [];
+  for (const tool of Object.keys(scene.calls))
+    trials.push(...(await prepareAnswers(scene, tool, choices[tool] ?? eachSourceOnce())));
   return trials;
 }
 
-/** @param smaller CI leaves out the endpoints that the reports on these clusters read, because there they fail for less */
+/** @param smaller in CI, the report leaves the endpoints of these clusters to them */
 async function reports(scene: Scene, seed: string, smaller: readonly Scene[] = []) {
-  const triedElsewhere = [];
-  for (const other of smaller) triedElsewhere.push(...(await readReport(other)).answered.map(({ endpoint }) => endpoint));
-  return prepareReports(scene, seed, eachSourceOnce(triedElsewhere));
+  return prepareReports(scene, seed, eachSourceOnce(await endpointsOf(smaller)));
 }
 
 /** Other tokens and releases read backups and HA in other ways, so only those sources fail again. */
 async function reportsWith(options: object, seed: string, sources: RegExp) {
-  const trials = await reports(await simulated(options), seed);
+  const trials = await prepareReports(await simulated(options), seed, onlyEndpoints(eachSourceOnce()));
   return trials.filter(({ illness: { endpoint = '', storage } }) => sources.test(storage ? 'storage' : endpoint));
 }
 
@@ -49,8 +57,8 @@ const BACKUPS = /backup|storage|tasks/;
 export const SWEEPS = {
   'a sample': sample,
   'answers on the simulator': async () => answers(await simulator()),
-  'answers on the company': async () => answers(await company()),
-  'answers in the office': () => answers(office()),
+  'answers on the company': async () => answers(await company(), [barn()]),
+  'answers in the office': () => answers(office(), [barn()]),
   'answers in the barn': () => answers(barn()),
   'reports on the simulator': async () => reports(await simulator(), 'the simulator'),
   'reports in the garage': () => reports(garage(), 'the garage'),
