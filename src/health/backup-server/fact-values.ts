@@ -61,7 +61,7 @@ export function groupValues({ survey, groups }: ServerReport): readonly ObjectVa
     const { group, state, snapshots, writing } = verdict;
     // An out-of-date synced copy loses its finding once it may have an original (`mayBeCopy`). That is no repair, so its age
     // is given as missing.
-    const isStaleCopy = (state === 'stale' || state === 'dormant') && mayBeCopy(verdict, survey);
+    const isStaleCopy = ['stale', 'dormant', 'unknown'].includes(state) && mayBeCopy(verdict, survey);
     const hasLastBackupEnded = writing === undefined;
     return {
       name: findingName(survey.server, groupText(group)),

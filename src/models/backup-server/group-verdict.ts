@@ -38,6 +38,7 @@ import { judgeVerification, locationOf, type Verified } from './verified.ts';
  * - `unfinished`: its newest snapshot was interrupted
  * - `stale`: its next backup is overdue; `dormant`: by so long that the guest may be gone; `kept`: and it is kept on purpose
  * - `unread`: its snapshots weren't read
+ * - `unknown`: it would be `unfinished` or `stale`, but a task or a sync job that wasn't seen may explain that
  */
 type GroupState =
   | 'ok'
@@ -51,7 +52,8 @@ type GroupState =
   | 'stale'
   | 'dormant'
   | 'kept'
-  | 'unread';
+  | 'unread'
+  | 'unknown';
 
 export interface GroupVerdict {
   readonly group: ServerGroup;
@@ -99,6 +101,12 @@ export function isCurrent({ isOverdue, group }: GroupVerdict): boolean {
 /** Whether a group may hold a finished backup. A backup that fails on an empty mount point still leaves a group there. */
 export function hasFinished({ lastFinished, mayHaveNewer }: Group): boolean {
   return lastFinished !== undefined || mayHaveNewer === true;
+}
+
+/** Whether the group may be a synced copy: the sync jobs weren't read, and another place has a group of that name. */
+export function mayHaveUnreadOrigin(group: ServerGroup, { areSyncJobsUnread, groups }: ServerSurvey): boolean {
+  if (!areSyncJobsUnread) return false;
+  return groups.some((other) => other.type === group.type && other.id === group.id && placeText(other) !== placeText(group));
 }
 
 /**
@@ -150,7 +158,10 @@ export function createGroupJudge(
       copies,
     };
     const isReadOnly = server.stores.some(({ datastore, state }) => datastore === group.datastore && state === 'read-only');
-    return { ...verdict, state: stateOf(verdict, { isReadOnly, now }) };
+    const state = stateOf(verdict, { isReadOnly, now });
+    const mayBeRunning = state === 'unfinished' && verdict.writing?.maybe === true;
+    const mayAwaitSync = state === 'stale' && mayHaveUnreadOrigin(group, server);
+    return { ...verdict, state: mayBeRunning || mayAwaitSync ? 'unknown' : state };
   };
 }
 

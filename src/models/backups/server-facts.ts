@@ -1,15 +1,11 @@
 /** Completes what the cluster lists of backups that lie on a backup server. */
 
-import { type Gaps, type ReadProblem, ranOutOfTime } from '../../api/reading.ts';
 import { parseVerification } from '../../pbs/snapshots/verification.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { doubtfulAmong } from '../backup-server/damage.ts';
 import type { BackupCopy } from './copy.ts';
-import { type ServerListing, siteAt, UNREAD_SITE } from './servers/listing.ts';
-
-/** After these problems, a server is treated as if it weren't configured. Any other problem is temporary. */
-const PERMANENT_PROBLEMS: ReadonlySet<ReadProblem['kind']> = new Set(['forbidden', 'not-found', 'unsupported-by-this-release']);
+import type { ServerListing } from './servers/listing.ts';
 
 /**
  * Adds three fields to one guest's backups:
@@ -36,29 +32,15 @@ export function withServerFacts(
   });
 }
 
-/** Returns `silent` after a temporary problem, or else `not-asked`; undefined if the storage isn't on a backup server. */
+/** Returns `silent` if a read of its server failed, or else `not-asked`; undefined if the storage isn't on a backup server. */
 function whyServerUnread(
   storage: string,
   listing: ServerListing | undefined,
   definitions: readonly StorageDefinition[],
 ): BackupCopy['server'] {
-  const site = listing?.sitesOfUnjoinedStorages.get(storage);
-  if (listing !== undefined && site !== undefined) return mayBeUnreadForNow(site, listing.gaps) ? 'silent' : 'not-asked';
+  if (listing?.silent?.has(storage)) return 'silent';
   const isOnServer = definitions.some((definition) => definition.storage === storage && definition.plugin === 'pbs');
   return isOnServer ? 'not-asked' : undefined;
-}
-
-function mayBeUnreadForNow(site: string, gaps: Gaps): boolean {
-  return site === UNREAD_SITE || ranOutOfTime(gaps) || gaps.problems.some((problem) => leavesSiteUnread(problem, site));
-}
-
-/** Whether a temporary problem may be why this site wasn't listed. */
-function leavesSiteUnread({ kind, where: { server, datastore } }: ReadProblem, site: string): boolean {
-  if (server === undefined || PERMANENT_PROBLEMS.has(kind)) return false;
-  // Storages are matched to a server by its certificate. If the whole server fails, that is unknown, so any site may be on it.
-  if (datastore === undefined) return true;
-  const withoutNamespace = datastore.replace(/\/.*/, '');
-  return site === siteAt({ server, datastore: withoutNamespace });
 }
 
 /** Takes a guest's copies on one storage, and returns those that a failed verification of another puts in doubt. */

@@ -17,7 +17,7 @@ import { copyOfResult } from './history/run-copies.ts';
 import { isOutOfReach, isTargetJudgedByLogs, type JobTarget } from './job-targets.ts';
 import type { BackupEvidence, CoverageOptions } from './verdict.ts';
 
-interface GuestWithRuns extends Pick<BackupEvidence, 'guest' | 'usableCopies'> {
+interface GuestWithResults extends Pick<BackupEvidence, 'guest' | 'usableCopies'> {
   /** When the guest was created, if known. */
   readonly created: number | undefined;
   readonly results: readonly GuestResult[];
@@ -26,7 +26,7 @@ interface GuestWithRuns extends Pick<BackupEvidence, 'guest' | 'usableCopies'> {
 /** Adds what the logs show to a target whose backups can't be listed. Other targets are returned unchanged. */
 export function withLogEvidence(
   target: JobTarget,
-  subject: GuestWithRuns,
+  subject: GuestWithResults,
   history: BackupHistory,
   options: CoverageOptions,
 ): JobTarget {
@@ -39,7 +39,7 @@ export function withLogEvidence(
 
 function consultLogs(
   target: JobTarget,
-  { guest, created, usableCopies, results: allResults }: GuestWithRuns,
+  { guest, created, usableCopies, results: allResults }: GuestWithResults,
   history: BackupHistory,
   { now, maxAge }: CoverageOptions,
 ): { readonly state: LogState; readonly isNewestTooOld: boolean } {

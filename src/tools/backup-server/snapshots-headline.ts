@@ -20,6 +20,7 @@ const PROBLEMS: readonly (readonly [GroupVerdict['state'], (groups: string) => s
   ['unfinished', (groups) => `The newest backup of ${groups} did not finish`],
   ['older-failed', (groups) => `An older backup of ${groups} is damaged`],
   ['stale', (groups) => `The next backup of ${groups} is overdue`],
+  ['unknown', (groups) => `The backups of ${groups} may be unfinished or overdue`],
   ['dormant', (groups) => `Backups of ${groups} stopped over 30 days ago`],
   ['empty', (groups) => `The backup group of ${groups} is empty`],
   ['unread', (groups) => `The snapshots of ${groups} were not read`],
@@ -30,7 +31,9 @@ export function snapshotLines(backups: FoundBackups, filters: BackupFilters, gap
   const { verdicts, totalIfPartial } = backups;
   const { state: requestedState = 'any' } = filters;
   const isFiltered = requestedState !== 'any';
-  const countText = describeCount(backups, `${visiblePrefix(gaps)}${isFiltered ? `${requestedState} ` : ''}`);
+  const isUnsure = ['stale', 'unfinished'].includes(requestedState) && verdicts.some(({ state }) => state === 'unknown');
+  const adjective = `${isUnsure ? 'possibly ' : ''}${requestedState} `;
+  const countText = describeCount(backups, `${visiblePrefix(gaps)}${isFiltered ? adjective : ''}`);
   const caveat = gaps.problems.length > 0 ? ' where they could be read' : '';
   const pagePrefix = totalIfPartial === undefined ? '' : `In this part of ${totalIfPartial} snapshots: `;
   if (verdicts.length === 0) return { headline: `${pagePrefix}Found ${countText}${caveat}` };

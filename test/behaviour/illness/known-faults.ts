@@ -13,55 +13,7 @@ const MORE_ACCESS = {
   'review_access {"on":"/","privilege":"VM.Backup"}': ['/access/acl', '/access/users', ...deadlines(2, 4)],
 };
 
-const IN_BACKUPS = [
-  {
-    what: "If the token is refused, the backup server counts as not connected. The logs don't show a failed verification.",
-    shows: /from doubtful to covered|from unknown to yes|good news: All 20/,
-    trials: {
-      'answers on the company': {
-        'check_backup_coverage {}': ['/storage'],
-        'check_backup_coverage {"state":"stale"}': ['/storage', 'pbs:/admin/datastore', 'pbs:/admin/datastore/{store}/snapshots'],
-        'check_backup_coverage {"max_age":"2d"}': ['/storage', 'pbs:/admin/datastore'],
-        'check_backup_coverage {"since":"30d"}': ['/storage', 'pbs:/access/permissions'],
-        'check_backup_coverage {"fields":["vmid","days","reason"]}': [
-          'pbs:/access/permissions',
-          'pbs:/admin/datastore/{store}/groups',
-          'pbs:/admin/datastore/{store}/snapshots',
-        ],
-        'list_guests {"fields":["disks","disk_size","iso","clone_of","created","stopped_since","notes","snapshots","last_backup","backup_state","backup_source"]}':
-          ['pbs:/admin/datastore/{store}/namespace', 'pbs:/admin/gc'],
-      },
-    },
-  },
-  {
-    what: "A verified backup becomes `unseen` if the verify jobs can't be read, and the answer has no gap.",
-    shows: /copy_verified changes in silence/,
-    trials: { 'answers on the company': { 'get_guest {"vmid":208,"sections":["agent","backups"]}': ['pbs:/admin/verify'] } },
-  },
-  {
-    what: "A synced copy that is on time is called stale if the sync jobs can't be read.",
-    shows: /from ok to stale|figure: Found \d+ backup groups/,
-    trials: {
-      'answers on the simulator': { 'list_backup_snapshots {}': ['pbs:/admin/sync'] },
-      'answers in the office': { 'list_backup_snapshots {}': ['pbs:/admin/sync'] },
-    },
-  },
-  {
-    what: "A running backup gets the state of an interrupted one if the backup server's tasks can't be read.",
-    shows: /from ok to unfinished/,
-    trials: { 'answers in the office': { 'list_backup_snapshots {}': ['pbs:/nodes/localhost/tasks'] } },
-  },
-  {
-    what: "A sync job's info becomes a warning, without a doubt, if the token's privileges are refused.",
-    shows: /PBS-J02 .* becomes warning/,
-    trials: {
-      'answers on the simulator': { 'get_cluster_overview {}': ['/access/permissions'] },
-      'answers in the office': { 'get_cluster_overview {}': ['/access/permissions'] },
-    },
-  },
-];
-
-const ELSEWHERE = [
+export const KNOWN_FAULTS = [
   {
     what: "Guests are said to be on a bridge that their node doesn't list, although its network wasn't read.",
     shows: /absence: .* doesn't list/,
@@ -149,5 +101,3 @@ const ELSEWHERE = [
     },
   },
 ];
-
-export const KNOWN_FAULTS = [...IN_BACKUPS, ...ELSEWHERE];
