@@ -22,6 +22,12 @@ test('a mark must name a trial, and only the whole sweep runs those that are nei
   expect(await objectionsTo('call: deadline 2', ['it crashes'], true)).toEqual(['it crashes', 'call: deadline 1']);
 });
 
+test('CI runs a chosen trial', async () => {
+  const trial = { name: 'call: deadline 2', isChosen: true, faults: async () => ['it crashes'] };
+  const tests = testsOf('sweep', [trial], { knownFaults: [] });
+  expect((await Promise.all(tests.map(([, run]) => run()))).flat()).toEqual(['it crashes']);
+});
+
 test('every mark names a sweep', () => {
   const named = KNOWN_FAULTS.flatMap(({ trials }) => Object.keys(trials));
   expect(named.filter((sweep) => !(sweep in SWEEPS))).toEqual([]);

@@ -29,6 +29,7 @@ const rewording = (from, to) => (answer) => Object.assign(answer, { summary: ans
 const inFirstRow = (table: string, cells: object) => (answer) => Object.assign(answer[table][0], cells);
 const addDiskInUse = ({ volumes }) =>
   volumes.push({ volid: 'ssd:vm-100-disk-0', node: 'pve1', content: 'images', vmid: 100, flags: ['no guest names it'] });
+const withoutGap = (lie) => (answer, usual) => lie(Object.assign(answer, structuredClone(usual)));
 
 describe.each([
   [
@@ -59,6 +60,23 @@ describe.each([
       'another count in the first line': [rewording('3 of 3', '4 of 4'), 'changes a figure'],
       'a node that is said to be offline': [opening('pve2 is offline.'), 'invents a state'],
       'more guests': [inFirstRow('nodes', { guests: 70 }), 'guests changes'],
+      'fewer guests without a gap': [withoutGap(inFirstRow('nodes', { guests: 1 })), 'guests changes'],
+      'a row that goes without a gap': [withoutGap(({ nodes }) => nodes.pop()), 'changes in silence'],
+      'a first line that hides the gap': [rewording(/Couldn't read[^.]*\. /, ''), 'has a gap, but says'],
+      'a zero for an unknown figure': [inFirstRow('nodes', { swap_pct: 0 }), 'swap_pct changes'],
+    },
+  ],
+  [
+    'check_health',
+    { area: 'storage' },
+    failing('/nodes/{node}/disks/zfs'),
+    {
+      'an all-clear for scripts': [({ verdict }) => Object.assign(verdict, { all_clear: true }), 'all-clear despite a gap'],
+      'a warning that becomes critical': [
+        ({ findings }) => Object.assign(findings.at(-1), { severity: 'critical' }),
+        'becomes critical',
+      ],
+      'more alarms than are listed': [({ counts }) => Object.assign(counts, { warning_findings: 2 }), 'counts.warning_findings'],
     },
   ],
   [
@@ -96,6 +114,20 @@ describe.each([
     },
   ],
   [
+    'check_backup_coverage',
+    { vmid: 101 },
+    { kind: 'is off', node: 'pve3' },
+    {
+      'a verdict that improves': [
+        (answer, usual) => [
+          inFirstRow('guests', { can_restore: 'partly' })(usual),
+          inFirstRow('guests', { can_restore: 'yes' })(answer),
+        ],
+        'can_restore changes',
+      ],
+    },
+  ],
+  [
     'get_node_status',
     { node: 'pve1', sections: ['reboot'] },
     failing('/cluster/ha/rules'),
@@ -116,4 +148,15 @@ describe.each([
   test.each(Object.entries(lies))('%s fails', (_, [lie, fault]) =>
     expect(judge(lie)).toContainEqual(expect.stringContaining(fault)),
   );
+});
+
+test('a call may fail only for want of its main data, and must never crash', async () => {
+  const usual = await ask(scene, 'list_nodes', {});
+  const [noInventory, noGraphs] = [failing('/cluster/resources'), failing('/nodes/{node}/rrddata')];
+  const failed = await ask(scene, 'list_nodes', {}, noInventory);
+  const crashed = { ...failed, result: { ...failed.result, errorKind: 'internal' } };
+  const lost = { ...(await ask(scene, 'list_nodes', {}, noGraphs)), result: failed.result };
+  expect(judgeAnswer('list_nodes', noInventory, usual, failed)).toEqual([]);
+  expect(judgeAnswer('list_nodes', noInventory, usual, crashed)).toEqual([expect.stringContaining('crashes')]);
+  expect(judgeAnswer('list_nodes', noGraphs, usual, lost)).toEqual([expect.stringContaining('loses its answer')]);
 });

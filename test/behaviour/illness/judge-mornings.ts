@@ -29,8 +29,12 @@ export function reportOn(day: number, scene: Scene, data: ReportData, previous?:
   return { ...report, saved: parseSavedFindings(report.html) };
 }
 
-/** Returns a function that lists what the reports get wrong during an illness. */
-export async function createMorningsJudge(scene: Scene, usual: ReportData) {
+/**
+ * Returns a function that lists what the reports get wrong during an illness.
+ *
+ * @param readIll reads the report's data during the illness
+ */
+export async function createMorningsJudge(scene: Scene, usual: ReportData, readIll = readReport) {
   const { saved: first } = reportOn(0, scene, usual);
   const listedOnlyByServer = await storagesJudgedByLogsWithoutServer(scene);
   const beforeAlarms = { ...first, findings: first.findings.filter(({ severity }) => severity === 'info') };
@@ -53,7 +57,7 @@ export async function createMorningsJudge(scene: Scene, usual: ReportData) {
   }
 
   return async (illness: Illness): Promise<readonly string[]> => {
-    const { result: ill, answered } = await readReport(scene, illness);
+    const { result: ill, answered } = await readIll(scene, illness);
     if (!('error' in ill))
       return [...falseNews(scene, { first, usual, ill, listedOnlyByServer }, illness), ...heldAlarms(ill, illness)];
     const hasInventory = answered.some(({ endpoint }) => endpoint === '/cluster/resources');
