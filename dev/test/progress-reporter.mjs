@@ -6,7 +6,7 @@ export default class ProgressReporter {
   #finishedFiles = 0;
   #failedTests = 0;
 
-  /** Names a failure at once, so that it can be mended while the other tests run. The details follow at the end. */
+  /** Names a failure at once, so that it can be fixed while the other tests run. The details follow at the end. */
   onTestCaseResult(test) {
     const { state, errors } = test.result();
     if (state !== 'failed') return;
