@@ -128,7 +128,7 @@ function toolsOn(on: DependencyName): readonly Tool[] {
   );
 }
 
-/** Most tools depend on the inventory and on a node. The sweeps in behaviour/illness/ give every endpoint an error or a hang. */
+/** Most tools depend on the inventory and on a node. The sweeps in behaviour/illness/ make every endpoint fail in one way. */
 const SCENARIOS: readonly (readonly [kind: FaultKind, on: DependencyName])[] = [
   ...(['html', 'status-595', 'status-596'] as const).map((kind) => [kind, 'inventory'] as const),
   ...(['broken-json', 'status-595', 'status-596'] as const).map((kind) => [kind, 'a node'] as const),

@@ -83,7 +83,13 @@ describe.each([
     'list_storage_content',
     { unused: true },
     failing('/nodes/{node}/qemu/{vmid}/pending'),
-    { 'a clean-up row for a disk in use': [addDiskInUse, 'is added'] },
+    {
+      'a clean-up row for a disk in use': [addDiskInUse, 'is added'],
+      'such a row with an unknown format': [
+        (answer) => Object.assign(answer.volumes[addDiskInUse(answer) - 1], { format: 'unknown' }),
+        'is added',
+      ],
+    },
   ],
   [
     'list_storage_content',

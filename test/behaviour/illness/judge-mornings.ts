@@ -2,6 +2,7 @@
  * Plays four mornings: a usual one, two with an illness, and the recovery. Nothing else changes, so there is no other news.
  * Then the illness begins again, in the very night in which all the cluster's alarms arise. It must hold none back.
  */
+import { CHECK } from '../../../src/findings/check-ids.ts';
 import { isNewOrWorseAlarm, NO_NEWS } from '../../../src/report/compare/classify-changes.ts';
 import { faultKey } from '../../../src/report/compare/finding-kinds.ts';
 import { makeReport, type ReportData } from '../../../src/report/make-report.ts';
@@ -46,12 +47,13 @@ export async function createMorningsJudge(scene: Scene, usual: ReportData, readI
     const { news } = reportOn(1, scene, ill, beforeAlarms);
     const announced = announcedBy(news);
     const found = news.saved.findings.filter((finding) => finding.severity !== 'info' && usuallyAnnounced.has(faultKey(finding)));
-    // A node that is off can cause alarms about its own guests: it doesn't say which are templates, which need no backup.
-    const isOnLostNode = (finding) => kind === 'is off' && node !== undefined && finding.node === node;
+    // A node that is off doesn't say which of its guests are templates, which need no backup.
+    const mayBeTemplate = (finding) =>
+      finding.check === CHECK.guestInNoBackupJob && kind === 'is off' && node !== undefined && finding.node === node;
     // Without its details, a failed task can't be told from one that the last report knew.
     const mayBeKnown = ({ check, on }) => news.comparison.carried.some((old) => old.check === check && old.on === on);
     const held = found.filter(
-      (finding) => !announced.includes(faultKey(finding)) && !isOnLostNode(finding) && !mayBeKnown(finding),
+      (finding) => !announced.includes(faultKey(finding)) && !mayBeTemplate(finding) && !mayBeKnown(finding),
     );
     return held.map(({ severity, check, on }) => `holds back ${severity} ${check} ${on}`);
   }

@@ -113,6 +113,8 @@ function falseCounts(usual, ill): readonly string[] {
 export function falseRows({ kind, node }: Illness, usual, ill, circumstances: Circumstances): readonly string[] {
   const isOff = kind === 'is off';
   function isAdditionExplained({ section, row }): boolean {
+    // No failure creates a volume, and owners delete those that the clean-up lists.
+    if (section === 'volumes') return false;
     const text = `${section} ${Object.values(row)}`;
     // What is off gets sections of its own, such as a lost node's guests.
     if (isOff && (!(section in usual) || SPEAKS_OF_OUTAGE.test(text))) return true;
