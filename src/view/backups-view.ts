@@ -29,7 +29,7 @@ import {
   otherBestCopy,
   RESTORE_FIELDS,
 } from './backup-map.ts';
-import { countDays, dayCell, dayStrip, drawLegend, lastDays } from './day-strip.ts';
+import { countDays, dayCell, dayStrip, drawLegend, lastDays, zoneOfDays } from './day-strip.ts';
 import { foldedUnder, footnote, muted, mutedLine } from './elements.ts';
 import { age, count } from './format.ts';
 import { drawHeader, withoutHealthAnswer } from './header.ts';
@@ -47,7 +47,17 @@ const MAX_UNFOLDED_JOBS = 12;
 const MAX_UNFOLDED_ORPHANS = 8;
 
 /** The columns that `dayStrip` and `sourceNote` draw. */
-export const DAY_FIELDS = ['name', 'state', 'days', 'days_verified', 'days_copies', 'days_failed', 'failure', 'source'];
+export const DAY_FIELDS = [
+  'name',
+  'state',
+  'days',
+  'days_verified',
+  'days_copies',
+  'days_failed',
+  'days_offset',
+  'failure',
+  'source',
+];
 
 const fields = ['vmid', 'node', 'today', ...DAY_FIELDS, 'reason', ...RESTORE_FIELDS, 'excluded'];
 
@@ -97,8 +107,8 @@ export function sourceNote(guests: readonly Row[]): Child {
   return guests.some(isByLogs) && footnote('Task logs show that a backup was made, not that it still exists.');
 }
 
-function dateLabels(now: number, dayCount: number): readonly Element[] {
-  return lastDays(now, dayCount).map(([day]) => h('i', day));
+function dateLabels(now: number, guests: readonly Row[]): readonly Element[] {
+  return lastDays(now, guests).map(([day]) => h('i', day));
 }
 
 function historyByGuest(context: ViewContext, guests: readonly Row[], alarms: Alarms, now: number): Child {
@@ -134,7 +144,7 @@ function calendar(
   range: readonly [start?: number, end?: number] = [],
 ): Element {
   const dayCount = countDays(groups[0]?.guests ?? []);
-  const dates = h('span.day-strip.dates', ARIA_HIDDEN, dateLabels(now, dayCount));
+  const dates = h('span.day-strip.dates', ARIA_HIDDEN, dateLabels(now, groups[0]?.guests ?? []));
   const headings = h('tr.muted', h('td', 'Guest'), h('td', dates), h('td.number', 'Age'), h('td.from-medium', 'Why'));
   const sections = groups.map(({ words, guests }) => {
     const shown = guests.slice(...range);
@@ -170,12 +180,12 @@ function historyByNode(context: ViewContext, guests: readonly Row[], alarms: Ala
   const worstFirst = histories.sort((a, b) => b.today - a.today || b.total - a.total);
   const shown = worstFirst.filter(({ total }) => total > 0).slice(0, MAX_NODES);
 
-  const dates = h('span.day-strip.dates.with-counts', ARIA_HIDDEN, dateLabels(now, dayCount));
+  const dates = h('span.day-strip.dates.with-counts', ARIA_HIDDEN, dateLabels(now, guests));
   const headings = h('tr.muted', h('td', 'No fresh backup found'), h('td', dates), h('td.number', 'Now'));
   const nodeRows = shown.map(({ node, guests: nodeGuests, days, today }) => {
     const name = link(context, route('backups', node), node, ' ', muted(nodeGuests.length));
     const level = worstLevel(nodeGuests.map((row) => backupLevel(alarms, row)));
-    const cells = lastDays(now, dayCount).map((date, index) =>
+    const cells = lastDays(now, guests).map((date, index) =>
       heatCell(`${node}, ${date.join(' ')}`, days[index], nodeGuests.length),
     );
     return h(
@@ -189,7 +199,9 @@ function historyByNode(context: ViewContext, guests: readonly Row[], alarms: Ala
   const leftOutNote = leftOut > 0 ? ` ${count(leftOut, 'more node')} not shown.` : '';
   return [
     h('table.table.calendar.by-node', { 'data-map': dayCount }, headings, nodeRows),
-    mutedLine(`Days are in UTC. The darker a cell, the more of the node's guests have no fresh backup.${leftOutNote}`),
+    mutedLine(
+      `Days are in ${zoneOfDays(guests)}. The darker a cell, the more of the node's guests have no fresh backup.${leftOutNote}`,
+    ),
   ];
 }
 

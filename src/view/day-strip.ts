@@ -2,8 +2,9 @@
 
 import { isoDate } from '../answer/units.ts';
 import { DAY } from '../util/time/durations.ts';
+import { offsetText } from '../util/time/zone.ts';
 import { type Alarms, type Level, withLevel, worstLevel } from './alarms.ts';
-import { type Row, text, texts } from './answers.ts';
+import { number, type Row, text, texts } from './answers.ts';
 import { backupLevel, hasNoBackup, hasTroubledDay, unratedLegend } from './backup-map.ts';
 import { shortTime } from './format.ts';
 import { replaceTimes } from './local-time.ts';
@@ -43,10 +44,21 @@ export function countDays(guests: readonly Row[]): number {
   return text(guests[0] ?? {}, 'days')?.length ?? 0;
 }
 
-/** Returns each of the last days, oldest first, in UTC: `[5, 'Jan']`. */
-export function lastDays(now: number, dayCount: number): readonly (readonly [day: number, month: string])[] {
+/** How far the zone of the guests' days is ahead of UTC, in seconds. An older report's days are in UTC. */
+function offsetOf([row = {}]: readonly Row[]): number {
+  return number(row, 'days_offset_s') ?? 0;
+}
+
+/** Such as `UTC+1`. */
+export function zoneOfDays(guests: readonly Row[]): string {
+  return offsetText(offsetOf(guests));
+}
+
+/** Returns each of the guests' last days, oldest first: `[5, 'Jan']`. */
+export function lastDays(now: number, guests: readonly Row[]): readonly (readonly [day: number, month: string])[] {
+  const dayCount = countDays(guests);
   return Array.from({ length: dayCount }, (_, index) => {
-    const date = new Date((now - (dayCount - 1 - index) * DAY) * 1000);
+    const date = new Date((now + offsetOf(guests) - (dayCount - 1 - index) * DAY) * 1000);
     return [date.getUTCDate(), date.toUTCString().slice(8, 11)];
   });
 }
@@ -69,7 +81,7 @@ export function dayStrip(row: Row, level: Level, now: number): Element {
   const [days = '', verified = '', copies = ''] = [text(row, 'days'), text(row, 'days_verified'), text(row, 'days_copies')];
   const guest = [row['vmid'], row['name']].join(' ').trim();
   const isNoneSeen = hasNoBackup(row) && row['today'] === 'unseen';
-  const cells = lastDays(now, days.length).map((date, index) => {
+  const cells = lastDays(now, [row]).map((date, index) => {
     const takesVerdict = isNoneSeen && days.charAt(index) === '?';
     const dayClass = takesVerdict ? 'none' : (DAY_CLASSES[days.charAt(index)] ?? 'unseen');
     const failure = findFailure(row, now - (days.length - 1 - index) * DAY);
@@ -91,9 +103,9 @@ export function dayStrip(row: Row, level: Level, now: number): Element {
   return h(withLevel('span.day-strip', level), cells);
 }
 
-/** Returns the error of a run that failed on the day (in UTC) of this time. */
+/** Returns the error of a run that failed on the day of this time. */
 function findFailure(row: Row, at: number): string | undefined {
-  const prefix = `${isoDate(at)}: `;
+  const prefix = `${isoDate(at + offsetOf([row]))}: `;
   return texts(row, 'days_failed')
     .find((entry) => entry.startsWith(prefix))
     ?.slice(prefix.length);
@@ -122,6 +134,6 @@ export function drawLegend(guests: readonly Row[], alarms: Alarms): Element {
     hasServerData && SERVER_SAMPLES.map(drawEntry),
     unratedLegend(guests, alarms),
     hasGreyMarks && h('span.muted', 'grey marks raise no alarm'),
-    h('span.muted', 'days in UTC'),
+    h('span.muted', `days in ${zoneOfDays(guests)}`),
   );
 }

@@ -100,13 +100,14 @@ export function describeLoss(loss: NodeLoss, runningTasks: readonly Task[] = [])
   const { node, quorum, fenced, ceph: cephStall, lostStorages, recoveries, model } = loss;
   const unknownCount = recoveries.filter((recovery) => recovery.guest.status === 'unknown' && !goesDown(recovery)).length;
   const abortedTasks = runningTasks.filter((task) => task.node === node && !isTaskType(task, 'console'));
+  const holdBackups = lostStorages.some(({ storage }) => model.storages.get(storage)?.content.includes('backup'));
   const clauses = [
     ...describeGuests(loss),
     ...(unknownCount === 0 ? [] : [`${counted(unknownCount, 'guest')} in an unknown state`]),
     ...(quorum === 'lost' ? [describeQuorumLoss(fenced)] : []),
     ...(quorum === 'unknown' ? ["can't tell whether quorum holds"] : []),
     ...(cephStall === undefined ? [] : [describeStall(cephStall)]),
-    ...(lostStorages.length === 0 ? [] : [describeLostStorages(lostStorages)]),
+    ...(lostStorages.length === 0 ? [] : [`${describeLostStorages(lostStorages)}${holdBackups ? ', backups included' : ''}`]),
     ...abortedTasks.map((task) => `the ${actionName(task)}${task.id ? ` of ${task.id}` : ''} would be aborted`),
   ];
   if (clauses.length > 0) return clauses.join('; ');

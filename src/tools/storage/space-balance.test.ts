@@ -91,3 +91,18 @@ test.each([
   lab.addGuest(100, { config: { scsi0: 'other:vm-100-disk-0,size=8G' } });
   expect((await lab.ask('list_storage_content', args)).text).toContain(sentence);
 });
+
+test.each([
+  [undefined, true],
+  [GIB, false],
+])('backups of the size %s lead to the sizes in their logs: %s', async (size, leadsThere) => {
+  const lab = new HomeLab();
+  Object.assign(lab.storages[0], { used: 80 * GIB, content: 'backup' });
+  lab.addGuest(100);
+  const volid = 'local:backup/vzdump-qemu-100-2026_11_30-02_00_00.vma.zst';
+  lab.responses['/nodes/{node}/storage/{storage}/content'] = size ? [{ volid, content: 'backup', vmid: 100, size }] : [];
+  lab.responses['/nodes/{node}/storage/{storage}/prunebackups'] = [{ volid, vmid: 100, type: 'qemu', ctime: 1, mark: 'keep' }];
+  if (size) lab.privileges.push('Datastore.Allocate', 'VM.Backup');
+  const { text } = await lab.ask('list_storage_content', { storage: 'local' });
+  expect(linesOf(text, 'Next').some((step) => step.includes('archive_size'))).toBe(leadsThere);
+});

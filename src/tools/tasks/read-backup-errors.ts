@@ -1,0 +1,82 @@
+/** Finds the harmful errors of the latest backups that ended OK, such as a guest that was left frozen. Only their logs show them. */
+
+import { attemptReading } from '../../api/attempt.ts';
+import { withTimeout } from '../../api/call.ts';
+import { eachOnItsNode } from '../../api/fan-out.ts';
+import { truncationGaps } from '../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
+import { findDueJobs, groupByStart } from '../../models/backups/history/due-jobs.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { readBackupLog } from '../../pve/backups/read-backup-log.ts';
+import { type BackupJob, readSelections } from '../../pve/backups/read-jobs.ts';
+import { newestTaskFirst, type Task, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { uniqueBy } from '../../util/collections/unique.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
+import { describeHarm } from '../common/logged-errors.ts';
+import { matchesType, type TaskFilters, type TaskSelection } from './select-tasks.ts';
+
+const MAX_LOGS_PER_NODE = 10;
+
+export interface BackupErrors {
+  /** By UPID, newest first. */
+  readonly harms: ReadonlyMap<string, { readonly task: Task; readonly text: string }>;
+  readonly areAllRead: boolean;
+}
+
+/** Whether a list with these filters can be about backups that have ended. */
+export function mayListBackups({ state, type }: TaskFilters): boolean {
+  return state !== 'running' && matchesType('vzdump', type);
+}
+
+/** Reads the logs of the backups that ended within a day of the period's newest, except those that later runs have replaced. */
+export async function readBackupErrors(call: Call, selection: TaskSelection, now: number): Promise<Reading<BackupErrors>> {
+  const { args, inventory } = selection;
+  const briefCall = withTimeout(call, LIMIT_MS.optionalPart);
+  const byNode = [...groupBy(listLatestBackups(selection), ({ node }) => node).values()];
+  const jobs = byNode.some((tasks) => tasks.length > 1) ? await readJobsIfQuick(briefCall) : [];
+  const wanted = byNode.map((tasks) => withoutReplaced(tasks, jobs));
+  const affordable = wanted.flatMap((tasks) => tasks.slice(0, MAX_LOGS_PER_NODE)).sort(newestTaskFirst);
+  const { results } = await eachOnItsNode(briefCall, affordable, readBackupLog);
+
+  const harms = results.flatMap(({ item: task, data: { errors } }) => {
+    const relevant = errors.filter(({ vmid }) => args.vmid === undefined || vmid === args.vmid);
+    const text = describeHarm(task, relevant, inventory.guests, now);
+    return text === undefined ? [] : [[task.upid, { task, text }] as const];
+  });
+  const unreadCount = wanted.flat().length - results.filter(({ data }) => data.isWhole).length;
+  const unread = `errors in the logs of ${unreadCount} of the latest backups that ended OK`;
+  const gaps = truncationGaps(unreadCount > 0, unread, `${unread} were not read`);
+  return withGaps({ harms: new Map(harms), areAllRead: unreadCount === 0 }, gaps);
+}
+
+/** Returns those that ended OK, newest first. */
+function listLatestBackups({ args, candidates, isInPeriod }: TaskSelection): readonly Task[] {
+  if (!mayListBackups(args)) return [];
+  const backups = candidates.filter((task) => isTaskType(task, 'backup') && isInPeriod(task)).sort(newestTaskFirst);
+  const since = (backups[0]?.start ?? 0) - DAY;
+  return backups.filter((task) => task.state === 'ok' && wasActiveAfter(task, since));
+}
+
+/** The jobs only spare some logs, so they leave no gap. Without them, no run counts as a job's. */
+async function readJobsIfQuick(call: Call): Promise<readonly BackupJob[]> {
+  const reading = await withTimeout(call, call.remaining() / 2).wait(attemptReading(() => readSelections(call)));
+  return reading?.data?.filter(({ enabled }) => enabled) ?? [];
+}
+
+/**
+ * Keeps the newest run of each job, going by the schedules, and of the other backups the newest of each guest. So an hourly job
+ * costs one log, and not 24.
+ *
+ * @param tasks of one node, newest first
+ */
+function withoutReplaced(tasks: readonly Task[], jobs: readonly BackupJob[]): readonly Task[] {
+  const dueJobs = findDueJobs(tasks, jobs);
+  const starts = groupByStart(tasks);
+  const newestOfJobs = new Set(jobs.flatMap((job) => starts.find(([task]) => dueJobs.get(task)?.includes(job)) ?? []));
+  const unscheduled = tasks.filter((task) => !dueJobs.has(task));
+  const newestOfOthers = new Set(uniqueBy(unscheduled, ({ id, upid }) => id ?? upid));
+  return tasks.filter((task) => newestOfJobs.has(task) || newestOfOthers.has(task));
+}
