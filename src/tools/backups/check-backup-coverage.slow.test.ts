@@ -198,7 +198,8 @@ describe('check_backup_coverage', () => {
     // Only the node of a container with mount points is asked for its defaults.
     expect(asked.filter((p) => p.includes('/vzdump/defaults'))).toHaveLength(1);
     // The targets' alarms take six more. Passed-through devices take six VMs' configurations, a PCI list, and two for mappings.
-    expect(stats.requests - 32).toBeLessThanOrEqual(40 + 30 + 1 + 6 + 9);
+    // The nodes' time zone takes one.
+    expect(stats.requests - 32).toBeLessThanOrEqual(40 + 30 + 1 + 6 + 9 + 1);
     expect(asked.every((p) => !p.startsWith('/nodes/pve3'))).toBe(true);
   });
 

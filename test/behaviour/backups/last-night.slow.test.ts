@@ -267,6 +267,17 @@ describe("a storage whose backups the token can't list", () => {
     });
   });
 
+  test("keeps the advice on guests' privileges while another storage lacks only those", async () => {
+    const world = worldAfter(2, { view: 'server', storage: 'pbs' });
+    const usual = world.override;
+    const granted = ['Sys.Audit', 'VM.Audit', 'Datastore.Audit', 'Datastore.AllocateSpace'].map((name) => [name, 1]);
+    world.override = (path, params, query) =>
+      path === '/access/permissions' ? { [query.path ?? '/']: Object.fromEntries(granted) } : usual(path, params, query);
+    const { hidden, next } = await world.tryToAsk('list_storage_content', { content: 'backup', vmid: 100 });
+    expect(hidden.map(({ privilege }) => privilege)).toContain('VM.Backup');
+    expect(next[0]).toMatch(/^list_backup_snapshots/);
+  });
+
   test.each([
     ['is on another server', (world) => Object.assign(world.pbs, { server: 'other.example' })],
     ['has a server that fails', (world) => Object.assign(world, { fails: ({ path }) => path.startsWith('server ') })],

@@ -236,7 +236,7 @@ it('T20 T22 the answers about backups are also sound with a backup server', asyn
   const calls: [string, Args][] = [
     ['check_health', {}],
     ['check_backup_coverage', { limit: 1000 }],
-    ['check_backup_coverage', { limit: 1000, fields: ['vmid', 'days_verified', 'days_copies', 'days_failed'] }],
+    ['check_backup_coverage', { limit: 1000, fields: ['vmid', 'days_verified', 'days_copies', 'days_failed', 'days_offset'] }],
     ...[100, 101, 120, 200].map((vmid): [string, Args] => ['get_guest', { vmid, sections: ['backups'] }]),
   ];
   for (const [name, args] of calls) {
