@@ -41,9 +41,10 @@ export async function readBackupErrors(call: Call, selection: TaskSelection, now
   const affordable = wanted.flatMap((tasks) => tasks.slice(0, MAX_LOGS_PER_NODE)).sort(newestTaskFirst);
   const { results } = await eachOnItsNode(briefCall, affordable, readBackupLog);
 
+  const aftermath = { now, guests: inventory.guests, tasks: selection.reading.data.tasks };
   const harms = results.flatMap(({ item: task, data: { errors } }) => {
     const relevant = errors.filter(({ vmid }) => args.vmid === undefined || vmid === args.vmid);
-    const text = describeHarm(task, relevant, inventory.guests, now);
+    const text = describeHarm(task, relevant, aftermath);
     return text === undefined ? [] : [[task.upid, { task, text }] as const];
   });
   const unreadCount = wanted.flat().length - results.filter(({ data }) => data.isWhole).length;

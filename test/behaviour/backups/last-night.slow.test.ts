@@ -163,6 +163,7 @@ describe('a run that ended OK, but logged an error', () => {
   test.each([
     ['its guest has restarted', THAW_FAILED, (world) => world.guestTask(world.guest(100), 'reboot')],
     ['a later run has replaced it', THAW_FAILED, (world) => world.nights(1)],
+    ['its guest has been removed', THAW_FAILED, (world) => world.remove(world.guest(100))],
     ["the error is a hook script's", 'INFO: ERROR: the ping to the monitor failed', () => undefined],
   ])('is no news if %s', async (_, line, goOn) => {
     const world = worldAfter(2);
