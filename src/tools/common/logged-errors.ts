@@ -1,15 +1,17 @@
 /** Words the errors in the log of a backup that ended well all the same. Its status doesn't show them. */
 
 import { counted } from '../../answer/units.ts';
-import { type BackupHistory, errorsStillRelevant } from '../../models/backups/history/history.ts';
+import { type BackupHistory, type BackupRun, errorsStillRelevant } from '../../models/backups/history/history.ts';
 import { labelledInSentence } from '../../pve/inventory/guest-names.ts';
-import { hasSucceeded, type Task, taskVmid, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
+import { hasSucceeded, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { isHarmful, type SurvivedError } from '../../pve/tasks/survived-errors.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { unique } from '../../util/collections/unique.ts';
 
 /** What shows whether an error still matters. */
-type Aftermath = Pick<BackupHistory, 'now' | 'guests' | 'tasks'>;
+interface Aftermath extends Pick<BackupHistory, 'now' | 'guests' | 'tasks'> {
+  readonly runs: readonly Pick<BackupRun, 'task' | 'log'>[];
+}
 
 /** For example, `logged an error for 105 (shop): file systems may still be frozen`. Undefined if no error can still do harm. */
 export function describeHarm(task: Task, logged: readonly SurvivedError[], aftermath: Aftermath): string | undefined {
@@ -23,12 +25,21 @@ export function describeHarm(task: Task, logged: readonly SurvivedError[], after
   return `logged an error${whose}: ${worst.means}${others}`;
 }
 
-function stillMatters(error: SurvivedError, task: Task, { now, guests, tasks }: Aftermath): boolean {
-  if (error.vmid === undefined) return true;
-  const guest = guests.find(({ vmid }) => vmid === error.vmid);
-  const isLaterSuccess = (other: Task): boolean => hasSucceeded(other) && wasActiveAfter(other, task.end ?? now);
+function stillMatters(error: SurvivedError, task: Task, { now, guests, tasks, runs }: Aftermath): boolean {
+  const { vmid, bearsOn } = error;
+  if (vmid === undefined) return true;
+  const isLater = ({ end = 0 }: Task): boolean => end > (task.end ?? now);
+  const isThawed = bearsOn === 'guest' && runs.some((run) => isLater(run.task) && showsThawed(run.log, vmid));
+  if (isThawed) return false;
+  const guest = guests.find((each) => each.vmid === vmid);
+  if (guest !== undefined) return errorsStillRelevant({ task, errors: [error] }, guest, now).length > 0;
   // A guest that isn't listed may only be hidden from the token, so it takes a task to show that it is gone.
-  if (guest === undefined)
-    return !tasks.some((other) => isTaskType(other, 'destroy') && taskVmid(other) === error.vmid && isLaterSuccess(other));
-  return errorsStillRelevant({ task, errors: [error] }, guest, now).length > 0;
+  const removals = tasks.filter((other) => isTaskType(other, 'destroy') && taskVmid(other) === vmid);
+  return !removals.filter(hasSucceeded).some(isLater);
+}
+
+/** Whether the run saved the guest without a harmful error. It would have logged one if the guest were still frozen. */
+function showsThawed(log: BackupRun['log'], vmid: number): boolean {
+  if (!log?.guests.some((part) => part.vmid === vmid && part.result === 'ok')) return false;
+  return !log.errors.some((error) => error.vmid === vmid && isHarmful(error));
 }

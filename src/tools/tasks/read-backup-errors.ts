@@ -41,13 +41,14 @@ export async function readBackupErrors(call: Call, selection: TaskSelection, now
   const affordable = wanted.flatMap((tasks) => tasks.slice(0, MAX_LOGS_PER_NODE)).sort(newestTaskFirst);
   const { results } = await eachOnItsNode(briefCall, affordable, readBackupLog);
 
-  const aftermath = { now, guests: inventory.guests, tasks: selection.reading.data.tasks };
-  const harms = results.flatMap(({ item: task, data: { errors } }) => {
+  const runs = results.map(({ item: task, data: log }) => ({ task, log }));
+  const aftermath = { now, runs, guests: inventory.guests, tasks: selection.reading.data.tasks };
+  const harms = runs.flatMap(({ task, log: { errors } }) => {
     const relevant = errors.filter(({ vmid }) => args.vmid === undefined || vmid === args.vmid);
     const text = describeHarm(task, relevant, aftermath);
     return text === undefined ? [] : [[task.upid, { task, text }] as const];
   });
-  const unreadCount = wanted.flat().length - results.filter(({ data }) => data.isWhole).length;
+  const unreadCount = wanted.flat().length - runs.filter(({ log }) => log.isWhole).length;
   const unread = `errors in the logs of ${unreadCount} of the latest backups that ended OK`;
   const gaps = truncationGaps(unreadCount > 0, unread, `${unread} were not read`);
   return withGaps({ harms: new Map(harms), areAllRead: unreadCount === 0 }, gaps);

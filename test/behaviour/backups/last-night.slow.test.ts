@@ -164,6 +164,8 @@ describe('a run that ended OK, but logged an error', () => {
     ['its guest has restarted', THAW_FAILED, (world) => world.guestTask(world.guest(100), 'reboot')],
     ['a later run has replaced it', THAW_FAILED, (world) => world.nights(1)],
     ['its guest has been removed', THAW_FAILED, (world) => world.remove(world.guest(100))],
+    ['the job has been run again by hand', THAW_FAILED, (world) => world.runNow(world.jobs[0])],
+    ['its guest has been backed up again', THAW_FAILED, (world) => world.backUpNow(world.guest(100), world.nas)],
     ["the error is a hook script's", 'INFO: ERROR: the ping to the monitor failed', () => undefined],
   ])('is no news if %s', async (_, line, goOn) => {
     const world = worldAfter(2);
@@ -179,6 +181,13 @@ describe('a run that ended OK, but logged an error', () => {
     addToLog(runsOn(world)[0], 100, THAW_FAILED);
     addToLog(runsOn(world)[0], 102, THAW_FAILED.replace('100', '102'));
     expect((await listTasks(world, { vmid: 102 })).summary).not.toContain('g100');
+  });
+
+  test('stays if the next backup finds the guest frozen', async () => {
+    const world = worldAfter(2);
+    addToLog(runsOn(world)[0], 100, THAW_FAILED);
+    addToLog(world.backUpNow(world.guest(100), world.nas), 100, THAW_FAILED);
+    expect((await world.ask('list_backup_jobs')).jobs).toMatchObject([{ last_result: 'warning' }]);
   });
 
   test("can't be ruled out while a log is unread", async () => {
@@ -214,7 +223,7 @@ describe('a run that ended OK, but logged an error', () => {
     world.addJob('second', world.pbs);
     world.nights(2);
     const [, earlier] = runsOn(world);
-    addToLog(earlier, 100, THAW_FAILED);
+    addToLog(earlier, 100, THAW_FAILED.replace('thaw', 'freeze'));
     expect(reasonsIn(await listTasks(world, { type: 'backup' }))).toMatchObject([{ upid: earlier.upid }]);
   });
 });
