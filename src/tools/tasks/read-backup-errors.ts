@@ -48,7 +48,7 @@ export async function readBackupErrors(call: Call, selection: TaskSelection, now
     const text = describeHarm(task, relevant, aftermath);
     return text === undefined ? [] : [[task.upid, { task, text }] as const];
   });
-  const unreadCount = wanted.flat().length - runs.filter(({ log }) => log.isWhole).length;
+  const unreadCount = wanted.flat().length - runs.filter(({ log }) => log.isWhole && log.lineCount > 0).length;
   const unread = `errors in the logs of ${unreadCount} of the latest backups that ended OK`;
   const gaps = truncationGaps(unreadCount > 0, unread, `${unread} were not read`);
   return withGaps({ harms: new Map(harms), areAllRead: unreadCount === 0 }, gaps);

@@ -197,6 +197,13 @@ describe('a run that ended OK, but logged an error', () => {
     expect([givesAllClear(list), list.coverage]).toEqual([false, 'partial']);
   });
 
+  test("can't be ruled out if the log is gone", async () => {
+    const world = worldAfter(2);
+    runsOn(world)[0].log = ['unable to open file - No such file or directory'];
+    const list = await listTasks(world);
+    expect([givesAllClear(list), list.coverage]).toEqual([false, 'partial']);
+  });
+
   test('is looked for in one log of an hourly job', async () => {
     const world = worldAfter(1);
     const [job] = world.jobs;
