@@ -9,7 +9,7 @@ import { findDueJobs, groupByStart } from '../../models/backups/history/due-jobs
 import type { Call } from '../../pve/api/call.ts';
 import { readBackupLog } from '../../pve/backups/read-backup-log.ts';
 import { type BackupJob, readSelections } from '../../pve/backups/read-jobs.ts';
-import { newestTaskFirst, type Task, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
+import { hasSucceeded, newestTaskFirst, type Task, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { uniqueBy } from '../../util/collections/unique.ts';
@@ -54,12 +54,12 @@ export async function readBackupErrors(call: Call, selection: TaskSelection, now
   return withGaps({ harms: new Map(harms), areAllRead: unreadCount === 0 }, gaps);
 }
 
-/** Returns those that ended OK, newest first. */
+/** Returns those that ended OK or with warnings, newest first. */
 function listLatestBackups({ args, candidates, isInPeriod }: TaskSelection): readonly Task[] {
   if (!mayListBackups(args)) return [];
   const backups = candidates.filter((task) => isTaskType(task, 'backup') && isInPeriod(task)).sort(newestTaskFirst);
   const since = (backups[0]?.start ?? 0) - DAY;
-  return backups.filter((task) => task.state === 'ok' && wasActiveAfter(task, since));
+  return backups.filter((task) => hasSucceeded(task) && wasActiveAfter(task, since));
 }
 
 /** The jobs only spare some logs, so they leave no gap. Without them, no run counts as a job's. */

@@ -190,6 +190,15 @@ describe('a run that ended OK, but logged an error', () => {
     expect((await world.ask('list_backup_jobs')).jobs).toMatchObject([{ last_result: 'warning' }]);
   });
 
+  test('is named if the run ended with warnings, too', async () => {
+    const world = worldAfter(2);
+    const [last] = runsOn(world);
+    addToLog(last, 100, THAW_FAILED);
+    last.row.status = 'WARNINGS: 1';
+    const { summary } = await listTasks(world, { state: 'problem' });
+    expect(['100 (g100)', 'ended OK'].map((words) => summary.includes(words))).toEqual([true, false]);
+  });
+
   test("can't be ruled out while a log is unread", async () => {
     const world = worldAfter(2);
     world.fails = ({ upid }) => upid === runsOn(world)[0].upid;
