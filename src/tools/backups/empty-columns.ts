@@ -2,6 +2,7 @@
 
 import { type GuestCoverage, restsOnLogs } from '../../models/backups/coverage.ts';
 import { resultBehind } from '../../models/backups/history/run-copies.ts';
+import { isOutOfReach } from '../../models/backups/job-targets.ts';
 import { said } from '../common/first-lines.ts';
 
 export function asksForFigures(fields: readonly string[] = []): boolean {
@@ -10,12 +11,13 @@ export function asksForFigures(fields: readonly string[] = []): boolean {
 
 export function emptyColumnNotes(verdicts: readonly GuestCoverage[], fields: readonly string[] = []): readonly string[] {
   const lacksServer = verdicts.some(({ safety }) => safety === undefined);
+  const lacksList = verdicts.some(({ safety, targets = [] }) => safety === undefined && targets.some(isOutOfReach));
   const lacksLog = verdicts.some(({ usableCopies: [last], results }) => last && resultBehind(last, results)?.log === undefined);
   return said([
     lacksServer &&
       fields.some((field) => field.startsWith('second_copy')) &&
       "second_copy needs a connected backup server, so an empty cell doesn't mean no. get_guest with sections=backups shows one guest's backups on each storage.",
-    verdicts.some(restsOnLogs) &&
+    (lacksList || verdicts.some(restsOnLogs)) &&
       fields.includes('oldest_backup') &&
       "oldest_backup is empty where a storage can't be listed: the task logs don't show how far back its backups go.",
     lacksLog &&

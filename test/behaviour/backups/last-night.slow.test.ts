@@ -255,6 +255,15 @@ describe('a column that needs more than the token sees', () => {
     expect([Date.parse(answer.guests[0].oldest_backup) / 1000, explained(answer)]).toEqual([oldest, ['second_copy']]);
   });
 
+  test("is empty while a job's storage can't be read, which may hold older backups", async () => {
+    const world = worldAfter(0, { view: 'lists' });
+    world.addJob('second', world.pbs);
+    world.nights(2);
+    world.fails = ({ path, storage }) => path.endsWith('/content') && storage === 'pbs';
+    const answer = await world.ask('check_backup_coverage', { fields, vmid: 100 });
+    expect([answer.guests, explained(answer)]).toEqual([[{ vmid: 100 }], ['second_copy', 'oldest_backup']]);
+  });
+
   test('never comes from the logs, and is explained only on request', async () => {
     const world = worldAfter(4);
     const answer = await world.ask('check_backup_coverage', { fields, vmid: 100 });
