@@ -41,6 +41,12 @@ describe('the other storages at one address', () => {
     expect(neighboursIn(await askAbout(lab, 'nas'))).toBe('nas-vm (data of at least 100)');
   });
 
+  test("hold at least those guests' data if others may be hidden", async () => {
+    const lab = labWith();
+    lab.privileges = lab.privileges.filter((privilege) => privilege !== 'VM.Audit');
+    expect(neighboursIn(await askAbout(lab, 'nas'))).toBe('nas-vm (data of at least 100)');
+  });
+
   test.each([
     ['has another address', { server: '192.0.2.51' }, {}],
     ['is disabled', { disable: 1 }, {}],
