@@ -30,6 +30,19 @@ test("verify jobs that hang don't cost the server's name, which shows that this 
   expect(answer.backup_safety.copy_verified).toBe('yes');
 });
 
+test.each([
+  ['/admin/sync', 'yes'],
+  ['/tape/backup', 'yes'],
+  ['/admin/datastore', 'unknown'],
+])("while a server's %s fails, a storage at another address gets the verdict %s", async (endpoint, can_restore) => {
+  const world = new RestoreWorld('server');
+  world.pbs.server = 'other.example';
+  world.addJob('nightly', world.pbs);
+  world.nights(2);
+  world.fails = ({ path }) => path === `server ${endpoint}`;
+  expect((await world.tryToAsk('check_backup_coverage', { vmid: 100 })).guests).toMatchObject([{ can_restore }]);
+});
+
 describe("a group's state", () => {
   /** Returns each change of a state that the illness causes, such as `ok > unknown`. */
   async function changesOf(scene, endpoint: string) {
