@@ -22,15 +22,22 @@ function hasProblem(row: Row): boolean {
   return BAD_STATES.includes(row['state']);
 }
 
+/** An `unknown` group isn't counted as a problem, but it may be one, and can have a finding. */
+const NOTABLE_STATES = [...BAD_STATES, 'unknown'];
+
+function isNotable(row: Row): boolean {
+  return NOTABLE_STATES.includes(row['state']);
+}
+
 function worstFirst(jobsOrGroups: readonly Row[]): readonly Row[] {
-  const rank = (row: Row): number => (hasProblem(row) ? BAD_STATES.indexOf(row['state']) : BAD_STATES.length);
+  const rank = (row: Row): number => (isNotable(row) ? NOTABLE_STATES.indexOf(row['state']) : NOTABLE_STATES.length);
   return [...jobsOrGroups].sort((a, b) => rank(a) - rank(b));
 }
 
-/** A bad state takes the colour of its finding, and any other is muted. */
+/** A notable state takes the colour of its finding, and any other is muted. */
 function stateColumn(answer: Answer): Column {
   const alarms = createAlarmLookup(answer);
-  const classOf = (row: Row) => (hasProblem(row) ? alarms('any', text(row, 'finding_on')) : 'muted');
+  const classOf = (row: Row) => (isNotable(row) ? alarms('any', text(row, 'finding_on')) : 'muted');
   return ['State', (row) => h('span', { class: classOf(row) }, plainWords(text(row, 'state') ?? '').toLowerCase())];
 }
 
