@@ -89,6 +89,14 @@ describe("a job's duration", () => {
       (last) => [delay(last, 40, 100), addToLog(last, 100, 'INFO: scsi0: dirty-bitmap status: created new')],
       /went to reading 100 \(g100\) in full/,
     ],
+    [
+      'a guest that is always read in full',
+      (last, runs) => [
+        delay(last, 40, 100),
+        runs.map((run) => addToLog(run, 100, 'INFO: scsi0: dirty-bitmap status: created new')),
+      ],
+      /went to 100 \(g100\)\.$/,
+    ],
     ['three guests alike', (last) => [100, 101, 102].map((vmid) => delay(last, 15, vmid)), /usually [\d.]+ min\.$/],
     [
       "a guest whose duration isn't logged",
@@ -97,7 +105,7 @@ describe("a job's duration", () => {
     ],
   ])('says where the time went: %s', async (_, slowDown, ending) => {
     const world = worldAfter(5);
-    slowDown(runsOn(world)[0]);
+    slowDown(runsOn(world)[0], runsOn(world));
     expect(slowNotes(await world.ask('list_backup_jobs'))).toEqual([expect.stringMatching(ending)]);
   });
 
@@ -114,6 +122,11 @@ describe("a job's duration", () => {
   test.each([
     ['it is under ten minutes longer', 5, (runs) => delay(runs[0], 9)],
     ['it is under twice as long', 5, (runs) => runs.map((run, at) => delay(run, at === 0 ? 55 : 30))],
+    [
+      'only two successes came before it',
+      4,
+      ([last, failed]) => [delay(last, 40), Object.assign(failed.row, { status: 'job errors' })],
+    ],
     ['only two runs came before it', 3, (runs) => delay(runs[0], 40)],
     [
       "the earlier runs' logs show another job",
@@ -133,8 +146,16 @@ describe("a job's duration", () => {
     const world = worldAfter(0);
     world.addJob('second', world.pbs);
     world.nights(5);
-    delay(runsOn(world)[0], 40);
+    for (const last of runsOn(world).slice(0, 2)) delay(last, 40);
     expect(slowNotes(await world.ask('list_backup_jobs'))).toEqual([]);
+  });
+
+  test('gets three notes at most', async () => {
+    const world = worldAfter(0);
+    world.nodes = world.guests.map((guest, at) => Object.assign(guest, { node: `n${at + 1}` }).node);
+    world.nights(5);
+    for (const node of world.nodes) delay(runsOn(world, node)[0], 40);
+    expect(slowNotes(await world.ask('list_backup_jobs'))).toHaveLength(3);
   });
 
   test('costs one more log for a slow run', async () => {
@@ -226,6 +247,21 @@ describe('a run that ended OK, but logged an error', () => {
     expect([givesAllClear(list), list.coverage, logsRead(world).size]).toEqual([true, 'complete', 2]);
   });
 
+  test("isn't looked for in an older night's backup", async () => {
+    const world = worldAfter(1);
+    const byHand = world.backUpNow(world.guest(100), world.nas);
+    world.nights(3);
+    await listTasks(world, { type: 'backup' });
+    expect(logsRead(world)).not.toContain(byHand.upid);
+  });
+
+  test('is looked for in ten logs per node at most, and the rest are a gap', async () => {
+    const world = worldAfter(0);
+    for (let count = 0; count < 11; count += 1) world.runNow(world.jobs[0]);
+    const list = await listTasks(world, { type: 'backup' });
+    expect([givesAllClear(list), list.coverage, logsRead(world).size]).toEqual([false, 'partial', 20]);
+  });
+
   test('is looked for on each of twelve nodes', async () => {
     const world = worldAfter(0);
     world.nodes = Array.from({ length: 12 }, (_, at) => `n${at + 1}`);
@@ -272,8 +308,24 @@ describe('a column that needs more than the token sees', () => {
   });
 });
 
+test("a backup server's days end at the nodes' midnight too", async () => {
+  const world = worldAfter(2, { view: 'server', storage: 'pbs' });
+  const { override } = world;
+  world.override = (path, ...rest) =>
+    path === '/nodes/{node}/time' ? { timezone: 'America/Los_Angeles' } : override(path, ...rest);
+  const { guests } = await world.tryToAsk('check_backup_coverage', { vmid: 100, fields: ['days_verified'] });
+  expect(guests[0].days_verified.slice(-4)).toBe('-nn-');
+});
+
 describe("an offline node's backups", () => {
   const commandsIn = ({ notes = [] }) => notes.flatMap((note) => note.match(/ssh \S+ pvesm[^;]*/g) ?? []);
+
+  test("are said to be in that node's logs", async () => {
+    const world = worldAfter(2);
+    world.offline.add('n2');
+    const { guests } = await world.ask('check_backup_coverage', { vmid: 103 });
+    expect(guests[0].issues).toContainEqual(expect.stringMatching(/nas.*logs.*n2/));
+  });
 
   test.each([
     ['logs', 'nas', { node: 'n2' }, ['ssh n1 pvesm list nas --content backup']],
@@ -311,6 +363,11 @@ describe("a storage whose backups the token can't list", () => {
     const { hidden, next } = await world.tryToAsk('list_storage_content', { content: 'backup', vmid: 100 });
     expect(hidden.map(({ privilege }) => privilege)).toContain('VM.Backup');
     expect(next[0]).toMatch(/^list_backup_snapshots/);
+  });
+
+  test('advises no privilege if its server shows all that is asked for', async () => {
+    const world = worldAfter(2, { view: 'server', storage: 'pbs' });
+    expect(await world.tryToAsk('list_storage_content', { storage: 'pbs' })).toMatchObject({ hidden: [], coverage: 'partial' });
   });
 
   test.each([

@@ -43,6 +43,14 @@ test.each([
   expect((await world.tryToAsk('check_backup_coverage', { vmid: 100 })).guests).toMatchObject([{ can_restore }]);
 });
 
+test("a datastore that the token can't audit costs no verdict by refusing to open", async () => {
+  const scene = await simulated({ backupServer: { role: 'owner' } });
+  const refusal = { kind: 'is refused', endpoint: 'pbs:/admin/datastore/{store}/namespace' };
+  const verdictWhile = async (illness) =>
+    (await answerOf(scene, 'check_backup_coverage', { vmid: 100 }, illness)).guests[0].can_restore;
+  expect([await verdictWhile(undefined), await verdictWhile(refusal)]).toEqual(['partly', 'partly']);
+});
+
 describe("a group's state", () => {
   /** Returns each change of a state that the illness causes, such as `ok > unknown`. */
   async function changesOf(scene, endpoint: string) {
@@ -54,6 +62,17 @@ describe("a group's state", () => {
 
   test('is unknown if an unread sync job may explain its age', async () => {
     expect(await changesOf(await simulated(), 'pbs:/admin/sync')).toEqual(['ok > unknown', 'stale > unknown']);
+  });
+
+  test('stays stale without the sync jobs if no other place has the group', async () => {
+    const world = new RestoreWorld('server');
+    const job = world.addJob('nightly', world.pbs, { keep: 20 });
+    world.nights(6);
+    job.enabled = false;
+    world.nights(5);
+    world.fails = ({ path }) => path === 'server /admin/sync';
+    const { groups } = await world.tryToAsk('list_backup_snapshots', {});
+    expect(new Set(groups.map(({ state }) => state))).toEqual(new Set(['stale']));
   });
 
   test('is unknown if an unread task may still be writing its backup', async () => {

@@ -68,6 +68,11 @@ test('an empty list of tasks has no note on the offset', async () => {
   expect(offsetNotes(await worldIn('Europe/Berlin').ask('list_recent_tasks'))).toEqual([]);
 });
 
+test('a period in local time gives the offset only in its own note', async () => {
+  const list = await afterFailure('Europe/Berlin').ask('list_recent_tasks', { since: '2026-06-03' });
+  expect(list.notes.filter((note) => note.includes('UTC+2'))).toHaveLength(1);
+});
+
 test("the page marks the failure on the nodes' date, also while that differs from the date in UTC", async () => {
   const world = afterFailure('America/Los_Angeles');
   world.now -= 5 * HOUR;

@@ -66,3 +66,12 @@ test.each([
   const { nodes } = await ask(lab, 'get_cluster_overview');
   expect(nodes.map((row) => /pbs.*backups included/.test(row.if_node_fails))).toEqual(expected);
 });
+
+test("the overview names no backups on a guest's share that holds none", async () => {
+  const lab = new HomeLab();
+  lab.nodes.push('pve2');
+  lab.storages.push({ storage: 'media', type: 'nfs', server: '10.0.0.41', export: '/iso', content: 'iso', shared: 1 });
+  lab.addGuest(101, { type: 'lxc', config: { net0: 'name=eth0,bridge=vmbr0,ip=10.0.0.41/24' } });
+  const [{ if_node_fails }] = (await ask(lab, 'get_cluster_overview')).nodes;
+  expect(['media', 'backups'].map((word) => if_node_fails.includes(word))).toEqual([true, false]);
+});
