@@ -10,13 +10,13 @@ import type { Call } from '../../pve/api/call.ts';
 import { readBackupLog } from '../../pve/backups/read-backup-log.ts';
 import { type BackupJob, readSelections } from '../../pve/backups/read-jobs.ts';
 import { hasSucceeded, newestTaskFirst, type Task, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
-import { isTaskType } from '../../pve/tasks/task-types.ts';
+import { isMultiGuestBackup, isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { uniqueBy } from '../../util/collections/unique.ts';
+import { unique, uniqueBy } from '../../util/collections/unique.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import { describeHarm } from '../common/logged-errors.ts';
-import { matchesType, type TaskFilters, type TaskSelection } from './select-tasks.ts';
+import { matchesType, type TaskFilters, type TaskSelection, taskMatcher } from './select-tasks.ts';
 
 const MAX_LOGS_PER_NODE = 10;
 
@@ -43,10 +43,11 @@ export async function readBackupErrors(call: Call, selection: TaskSelection, now
 
   const runs = results.map(({ item: task, data: log }) => ({ task, log }));
   const aftermath = { now, runs, guests: inventory.guests, tasks: selection.reading.data.tasks };
+  const caveat = (selection.period.to ?? now) < now ? " (backups after this period weren't checked)" : '';
   const harms = runs.flatMap(({ task, log: { errors } }) => {
     const relevant = errors.filter(({ vmid }) => args.vmid === undefined || vmid === args.vmid);
     const text = describeHarm(task, relevant, aftermath);
-    return text === undefined ? [] : [[task.upid, { task, text }] as const];
+    return text === undefined ? [] : [[task.upid, { task, text: text + caveat }] as const];
   });
   const unreadCount = wanted.flat().length - runs.filter(({ log }) => log.isWhole && log.lineCount > 0).length;
   const unread = `errors in the logs of ${unreadCount} of the latest backups that ended OK`;
@@ -55,9 +56,13 @@ export async function readBackupErrors(call: Call, selection: TaskSelection, now
 }
 
 /** Returns those that ended OK or with warnings, newest first. */
-function listLatestBackups({ args, candidates, isInPeriod }: TaskSelection): readonly Task[] {
+function listLatestBackups({ args, inventory, reading, candidates, isInPeriod }: TaskSelection): readonly Task[] {
   if (!mayListBackups(args)) return [];
-  const backups = candidates.filter((task) => isTaskType(task, 'backup') && isInPeriod(task)).sort(newestTaskFirst);
+  // A guest's list leaves out the successful runs for several guests, but one of those may have left it frozen.
+  const guestsNode = inventory.guests.find(({ vmid }) => vmid === args.vmid)?.node;
+  const jobRuns = reading.data.tasks.filter((task) => task.node === guestsNode && isMultiGuestBackup(task));
+  const possible = unique([...candidates, ...jobRuns.filter(taskMatcher({ user: args.user }))]);
+  const backups = possible.filter((task) => isTaskType(task, 'backup') && isInPeriod(task)).sort(newestTaskFirst);
   const since = (backups[0]?.start ?? 0) - DAY;
   return backups.filter((task) => hasSucceeded(task) && wasActiveAfter(task, since));
 }

@@ -197,27 +197,20 @@ describe('a run that ended OK, but logged an error', () => {
     expect([reasonsIn(list), givesAllClear(list)]).toEqual([[], true]);
   });
 
-  test("isn't named in the tasks of another guest", async () => {
+  test("is named in its guest's tasks, and not in another's", async () => {
     const world = worldAfter(2);
     addToLog(runsOn(world)[0], 100, THAW_FAILED);
-    addToLog(runsOn(world)[0], 102, THAW_FAILED.replace('100', '102'));
-    expect((await listTasks(world, { vmid: 102 })).summary).not.toContain('g100');
+    const namesIt = async (vmid) => /logged an error for 100/.test((await listTasks(world, { vmid })).summary);
+    expect([await namesIt(100), await namesIt(102)]).toEqual([true, false]);
   });
 
-  test('stays if the next backup finds the guest frozen', async () => {
+  test("isn't said to last, in a period that later backups have followed", async () => {
     const world = worldAfter(2);
     addToLog(runsOn(world)[0], 100, THAW_FAILED);
-    addToLog(world.backUpNow(world.guest(100), world.nas), 100, THAW_FAILED);
-    expect((await world.ask('list_backup_jobs')).jobs).toMatchObject([{ last_result: 'warning' }]);
-  });
-
-  test('is named if the run ended with warnings, too', async () => {
-    const world = worldAfter(2);
-    const [last] = runsOn(world);
-    addToLog(last, 100, THAW_FAILED);
-    last.row.status = 'WARNINGS: 1';
-    const { summary } = await listTasks(world, { state: 'problem' });
-    expect(['100 (g100)', 'ended OK'].map((words) => summary.includes(words))).toEqual([true, false]);
+    const until = new Date(world.now * 1000).toISOString();
+    world.nights(2);
+    const { tasks } = await listTasks(world, { type: 'backup', until });
+    expect(tasks.flatMap(({ why }) => why ?? [])).toEqual([expect.stringContaining('after this period')]);
   });
 
   test("can't be ruled out while a log is unread", async () => {
@@ -225,6 +218,7 @@ describe('a run that ended OK, but logged an error', () => {
     world.fails = ({ upid }) => upid === runsOn(world)[0].upid;
     const list = await listTasks(world);
     expect([givesAllClear(list), list.coverage]).toEqual([false, 'partial']);
+    expect((await world.ask('list_backup_jobs')).jobs).toMatchObject([{ last_result: 'unknown' }]);
   });
 
   test("can't be ruled out if the log is gone", async () => {

@@ -115,3 +115,11 @@ describe("while the storages' settings can't be read", () => {
     expect(JSON.stringify(answer)).not.toContain('undefined');
   });
 });
+
+test("a sync job's info becomes no certain warning because a refusal hides the guests' other copies", async () => {
+  const scene = await simulated({ role: 'full' });
+  const illness = { kind: 'is refused', endpoint: '/access/permissions' };
+  const { findings } = await answerOf(scene, 'check_health', { check: ['PBS-J02'], severity: 'info' }, illness);
+  const warnings = findings.filter(({ id, severity }) => id === 'PBS-J02' && severity === 'warning');
+  expect(warnings.map(({ evidence }) => evidence.includes("couldn't read"))).toEqual([true]);
+});
