@@ -38,7 +38,11 @@ function stillMatters(error: SurvivedError, task: Task, { now, guests, tasks, ru
   return !removals.filter(hasSucceeded).some(isLater);
 }
 
-/** Whether the run saved the guest without a harmful error. It would have logged one if the guest were still frozen. */
+/**
+ * Whether the run saved the guest without a harmful error. A run logs one if it finds the guest frozen.
+ *
+ * Limit: a run that couldn't reach the guest's agent logs none, and counts too.
+ */
 function showsThawed(log: BackupRun['log'], vmid: number): boolean {
   if (!log?.guests.some((part) => part.vmid === vmid && part.result === 'ok')) return false;
   return !log.errors.some((error) => error.vmid === vmid && isHarmful(error));

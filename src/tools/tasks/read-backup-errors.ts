@@ -10,6 +10,7 @@ import type { Call } from '../../pve/api/call.ts';
 import { readBackupLog } from '../../pve/backups/read-backup-log.ts';
 import { type BackupJob, readSelections } from '../../pve/backups/read-jobs.ts';
 import { hasSucceeded, newestTaskFirst, type Task, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
+import { hasJobErrors } from '../../pve/tasks/task-failure.ts';
 import { isMultiGuestBackup, isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { unique, uniqueBy } from '../../util/collections/unique.ts';
@@ -43,19 +44,22 @@ export async function readBackupErrors(call: Call, selection: TaskSelection, now
 
   const runs = results.map(({ item: task, data: log }) => ({ task, log }));
   const aftermath = { now, runs, guests: inventory.guests, tasks: selection.reading.data.tasks };
-  const caveat = (selection.period.to ?? now) < now ? " (backups after this period weren't checked)" : '';
+  const isPast = (selection.period.to ?? now) < now;
   const harms = runs.flatMap(({ task, log: { errors } }) => {
     const relevant = errors.filter(({ vmid }) => args.vmid === undefined || vmid === args.vmid);
     const text = describeHarm(task, relevant, aftermath);
+    const mayHaveEnded = isPast && relevant.some(({ bearsOn }) => bearsOn === 'guest');
+    const caveat = mayHaveEnded ? " (backups after this period weren't checked)" : '';
     return text === undefined ? [] : [[task.upid, { task, text: text + caveat }] as const];
   });
-  const unreadCount = wanted.flat().length - runs.filter(({ log }) => log.isWhole && log.lineCount > 0).length;
+  const whollyRead = new Set(runs.filter(({ log }) => log.isWhole && log.lineCount > 0).map(({ task }) => task));
+  const unreadCount = wanted.flat().filter((task) => hasSucceeded(task) && !whollyRead.has(task)).length;
   const unread = `errors in the logs of ${unreadCount} of the latest backups that ended OK`;
   const gaps = truncationGaps(unreadCount > 0, unread, `${unread} were not read`);
   return withGaps({ harms: new Map(harms), areAllRead: unreadCount === 0 }, gaps);
 }
 
-/** Returns those that ended OK or with warnings, newest first. */
+/** Returns those that may have saved a guest, newest first. */
 function listLatestBackups({ args, inventory, reading, candidates, isInPeriod }: TaskSelection): readonly Task[] {
   if (!mayListBackups(args)) return [];
   // A guest's list leaves out the successful runs for several guests, but one of those may have left it frozen.
@@ -64,7 +68,7 @@ function listLatestBackups({ args, inventory, reading, candidates, isInPeriod }:
   const possible = unique([...candidates, ...jobRuns.filter(taskMatcher({ user: args.user }))]);
   const backups = possible.filter((task) => isTaskType(task, 'backup') && isInPeriod(task)).sort(newestTaskFirst);
   const since = (backups[0]?.start ?? 0) - DAY;
-  return backups.filter((task) => hasSucceeded(task) && wasActiveAfter(task, since));
+  return backups.filter((task) => (hasSucceeded(task) || hasJobErrors(task)) && wasActiveAfter(task, since));
 }
 
 /** The jobs only spare some logs, so they leave no gap. Without them, no run counts as a job's. */

@@ -213,6 +213,54 @@ describe('a run that ended OK, but logged an error', () => {
     expect(tasks.flatMap(({ why }) => why ?? [])).toEqual([expect.stringContaining('after this period')]);
   });
 
+  test('stays if the next backup finds the guest frozen', async () => {
+    const world = worldAfter(2);
+    addToLog(runsOn(world)[0], 100, THAW_FAILED);
+    addToLog(world.backUpNow(world.guest(100), world.nas), 100, THAW_FAILED);
+    expect((await world.ask('list_backup_jobs')).jobs).toMatchObject([{ last_result: 'warning' }]);
+  });
+
+  test('is named if the run ended with warnings, too', async () => {
+    const world = worldAfter(2);
+    const [last] = runsOn(world);
+    addToLog(last, 100, THAW_FAILED);
+    last.row.status = 'WARNINGS: 1';
+    const { summary } = await listTasks(world, { state: 'problem' });
+    expect(['100 (g100)', 'ended OK'].map((words) => summary.includes(words))).toEqual([true, false]);
+  });
+
+  test('is named if the run failed for another guest, and ends with such a run', async () => {
+    const world = worldAfter(1);
+    world.guest(101).fails = true;
+    world.nights(1);
+    const namesIt = async () => /logged an error for 100/.test((await listTasks(world, { vmid: 100 })).summary);
+    const [last, first] = runsOn(world);
+    addToLog(first, 100, THAW_FAILED);
+    expect(await namesIt()).toBe(false);
+    addToLog(last, 100, THAW_FAILED);
+    expect(await namesIt()).toBe(true);
+  });
+
+  test("may lie beyond the end of a log that is too long, so the job's result is unknown", async () => {
+    const world = worldAfter(2);
+    const [last] = runsOn(world);
+    const usual = world.override;
+    world.override = (path, params, query) => (query.start > 0 ? [] : usual(path, params, query));
+    const session = world.connect();
+    const totalOf = ({ upid }) => (upid === last.upid ? 200_000 : undefined);
+    const get = async (path, params, ...rest) => ({ ...(await session.get(path, params, ...rest)), total: totalOf(params) });
+    expect((await world.ask('list_backup_jobs', {}, { ...session, get })).jobs).toMatchObject([{ last_result: 'unknown' }]);
+  });
+
+  test("isn't suspected of a weekly job because another node fails", async () => {
+    const world = worldAfter(0);
+    world.addJob('weekly', world.pbs, { isWeekly: true, vmids: [100, 101] });
+    world.nights(9);
+    world.fails = ({ upid }) => upid === runsOn(world, 'n2')[0].upid;
+    const { jobs } = await world.ask('list_backup_jobs');
+    expect(jobs.find(({ id }) => id === 'weekly').last_result).toBe('ok');
+  });
+
   test("can't be ruled out while a log is unread", async () => {
     const world = worldAfter(2);
     world.fails = ({ upid }) => upid === runsOn(world)[0].upid;
