@@ -48,7 +48,9 @@ describe.each<[PbsToken, number, string[]]>([
         nameOf(row),
       ).toContain(row.second_copy);
       // Without the tasks, a running backup can't be told from one that broke off.
-      expect([state, ...(nameOf(row) === 'main/lab vm/101' ? ['unfinished'] : [])], nameOf(row)).toContain(row.state);
+      const lacksManifest = state === 'unfinished' || nameOf(row) === 'main/lab vm/101';
+      const mayBeEither = ['dsaudit', 'nsaudit'].includes(token) && lacksManifest;
+      expect(row.state, nameOf(row)).toBe(mayBeEither ? 'unknown' : state);
     }
   });
 
