@@ -1,4 +1,4 @@
-/** Finds the harmful errors of the latest backups that ended OK, such as a guest that was left frozen. Only their logs show them. */
+/** Finds the harmful errors of the latest backups, such as a guest that was left frozen. Only their logs show them. */
 
 import { attemptReading } from '../../api/attempt.ts';
 import { withTimeout } from '../../api/call.ts';
@@ -38,7 +38,7 @@ export async function readBackupErrors(call: Call, selection: TaskSelection, now
   const briefCall = withTimeout(call, LIMIT_MS.optionalPart);
   const byNode = [...groupBy(listLatestBackups(selection), ({ node }) => node).values()];
   const jobs = byNode.some((tasks) => tasks.length > 1) ? await readJobsIfQuick(briefCall) : [];
-  const wanted = byNode.map((tasks) => withoutReplaced(tasks, jobs));
+  const wanted = byNode.map((tasks) => chooseRuns(tasks, jobs));
   const affordable = wanted.flatMap((tasks) => tasks.slice(0, MAX_LOGS_PER_NODE)).sort(newestTaskFirst);
   const { results } = await eachOnItsNode(briefCall, affordable, readBackupLog);
 
@@ -46,15 +46,19 @@ export async function readBackupErrors(call: Call, selection: TaskSelection, now
   const aftermath = { now, runs, guests: inventory.guests, tasks: selection.reading.data.tasks };
   const isPast = (selection.period.to ?? now) < now;
   const harms = runs.flatMap(({ task, log: { errors } }) => {
-    const relevant = errors.filter(({ vmid }) => args.vmid === undefined || vmid === args.vmid);
+    // In a failed run, an error outside the saved guests' parts belongs to the failure, which the list reports anyway.
+    const survived = errors.filter(({ vmid }) => hasSucceeded(task) || vmid !== undefined);
+    const relevant = survived.filter(({ vmid }) => args.vmid === undefined || vmid === args.vmid);
     const text = describeHarm(task, relevant, aftermath);
     const mayHaveEnded = isPast && relevant.some(({ bearsOn }) => bearsOn === 'guest');
     const caveat = mayHaveEnded ? " (backups after this period weren't checked)" : '';
     return text === undefined ? [] : [[task.upid, { task, text: text + caveat }] as const];
   });
   const whollyRead = new Set(runs.filter(({ log }) => log.isWhole && log.lineCount > 0).map(({ task }) => task));
-  const unreadCount = wanted.flat().filter((task) => hasSucceeded(task) && !whollyRead.has(task)).length;
-  const unread = `errors in the logs of ${unreadCount} of the latest backups that ended OK`;
+  // A failed run that has a row rules out an all-clear by itself.
+  const mayPassForClean = (task: Task): boolean => hasSucceeded(task) || !selection.candidates.includes(task);
+  const unreadCount = wanted.flat().filter((task) => mayPassForClean(task) && !whollyRead.has(task)).length;
+  const unread = `errors in the logs of ${unreadCount} of the latest backups`;
   const gaps = truncationGaps(unreadCount > 0, unread, `${unread} were not read`);
   return withGaps({ harms: new Map(harms), areAllRead: unreadCount === 0 }, gaps);
 }
@@ -75,6 +79,12 @@ function listLatestBackups({ args, inventory, reading, candidates, isInPeriod }:
 async function readJobsIfQuick(call: Call): Promise<readonly BackupJob[]> {
   const reading = await withTimeout(call, call.remaining() / 2).wait(attemptReading(() => readSelections(call)));
   return reading?.data?.filter(({ enabled }) => enabled) ?? [];
+}
+
+/** A failed run may not have reached the guest that the run before it left frozen, so the last success is read too. */
+function chooseRuns(tasks: readonly Task[], jobs: readonly BackupJob[]): readonly Task[] {
+  const chosen = new Set([...withoutReplaced(tasks, jobs), ...withoutReplaced(tasks.filter(hasSucceeded), jobs)]);
+  return tasks.filter((task) => chosen.has(task));
 }
 
 /**

@@ -241,6 +241,33 @@ describe('a run that ended OK, but logged an error', () => {
     expect(await namesIt()).toBe(true);
   });
 
+  test('stays if the next run failed for that very guest', async () => {
+    const world = worldAfter(1);
+    addToLog(runsOn(world)[0], 100, THAW_FAILED);
+    world.guest(100).fails = true;
+    world.nights(1);
+    expect((await listTasks(world)).summary).toContain('logged an error for 100');
+  });
+
+  test("can't be ruled out for a guest if the log of a run that failed for another is gone", async () => {
+    const world = worldAfter(1);
+    world.guestTask(world.guest(100), 'snapshot');
+    world.guest(101).fails = true;
+    world.nights(1);
+    runsOn(world)[0].log = [];
+    const list = await listTasks(world, { vmid: 100 });
+    expect([givesAllClear(list), list.coverage]).toEqual([false, 'partial']);
+  });
+
+  test("isn't the second line of a failure's reason", async () => {
+    const world = worldAfter(1);
+    world.guest(101).fails = true;
+    world.nights(1);
+    const { log } = runsOn(world)[0];
+    log.splice(log.findIndex((line) => line.includes('VM 101 failed')) + 1, 0, 'ERROR: no space left on device');
+    expect((await listTasks(world)).summary).not.toContain('logged an error');
+  });
+
   test("may lie beyond the end of a log that is too long, so the job's result is unknown", async () => {
     const world = worldAfter(2);
     const [last] = runsOn(world);
