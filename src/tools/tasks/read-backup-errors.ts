@@ -38,7 +38,10 @@ export async function readBackupErrors(call: Call, selection: TaskSelection, now
   const briefCall = withTimeout(call, LIMIT_MS.optionalPart);
   const byNode = [...groupBy(listLatestBackups(selection), ({ node }) => node).values()];
   const jobs = byNode.some((tasks) => tasks.length > 1) ? await readJobsIfQuick(briefCall) : [];
-  const wanted = byNode.map((tasks) => chooseRuns(tasks, jobs));
+  const newest = new Set(byNode.flatMap((tasks) => withoutReplaced(tasks, jobs)));
+  // A failed run may not have reached the guest that the run before it left frozen, so the last success is read too.
+  const lastSuccesses = new Set(byNode.flatMap((tasks) => withoutReplaced(tasks.filter(hasSucceeded), jobs)));
+  const wanted = byNode.map((tasks) => tasks.filter((task) => newest.has(task) || lastSuccesses.has(task)));
   const affordable = wanted.flatMap((tasks) => tasks.slice(0, MAX_LOGS_PER_NODE)).sort(newestTaskFirst);
   const { results } = await eachOnItsNode(briefCall, affordable, readBackupLog);
 
@@ -48,7 +51,8 @@ export async function readBackupErrors(call: Call, selection: TaskSelection, now
   const harms = runs.flatMap(({ task, log: { errors } }) => {
     // In a failed run, an error outside the saved guests' parts belongs to the failure, which the list reports anyway.
     const survived = errors.filter(({ vmid }) => hasSucceeded(task) || vmid !== undefined);
-    const relevant = survived.filter(({ vmid }) => args.vmid === undefined || vmid === args.vmid);
+    const current = survived.filter(({ bearsOn }) => newest.has(task) || bearsOn === 'guest');
+    const relevant = current.filter(({ vmid }) => args.vmid === undefined || vmid === args.vmid);
     const text = describeHarm(task, relevant, aftermath);
     const mayHaveEnded = isPast && relevant.some(({ bearsOn }) => bearsOn === 'guest');
     const caveat = mayHaveEnded ? " (backups after this period weren't checked)" : '';
@@ -79,12 +83,6 @@ function listLatestBackups({ args, inventory, reading, candidates, isInPeriod }:
 async function readJobsIfQuick(call: Call): Promise<readonly BackupJob[]> {
   const reading = await withTimeout(call, call.remaining() / 2).wait(attemptReading(() => readSelections(call)));
   return reading?.data?.filter(({ enabled }) => enabled) ?? [];
-}
-
-/** A failed run may not have reached the guest that the run before it left frozen, so the last success is read too. */
-function chooseRuns(tasks: readonly Task[], jobs: readonly BackupJob[]): readonly Task[] {
-  const chosen = new Set([...withoutReplaced(tasks, jobs), ...withoutReplaced(tasks.filter(hasSucceeded), jobs)]);
-  return tasks.filter((task) => chosen.has(task));
 }
 
 /**

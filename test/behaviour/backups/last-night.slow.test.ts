@@ -259,6 +259,14 @@ describe('a run that ended OK, but logged an error', () => {
     expect([givesAllClear(list), list.coverage]).toEqual([false, 'partial']);
   });
 
+  test('is no news if it concerns only a copy that a partly failed run has replaced', async () => {
+    const world = worldAfter(1);
+    addToLog(runsOn(world)[0], 100, THAW_FAILED.replace('thaw', 'freeze'));
+    world.guest(101).fails = true;
+    world.nights(1);
+    expect((await listTasks(world)).summary).not.toContain('logged an error');
+  });
+
   test("isn't the second line of a failure's reason", async () => {
     const world = worldAfter(1);
     world.guest(101).fails = true;
