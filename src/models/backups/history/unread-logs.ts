@@ -46,10 +46,18 @@ export function findUnreadLogs(
   // Once a backup with a disk is found behind empty ones, those in between may hold it too.
   const isBetween = ({ time = 0, volumes }: BackupCopy): boolean => volumes === undefined && time > (backup?.time ?? 0);
   const between = holdsDisk(backup) && isDiskless(candidates[0]) ? candidates.filter(isBetween) : [];
+  const mayBePruned = backup !== candidates[0] && isDiskless(candidates[0]) && mayBePrunedUnread(backup, past);
   return {
-    isLogUnread: unread.some(({ isLogUnread }) => isLogUnread),
+    isLogUnread: mayBePruned || unread.some(({ isLogUnread }) => isLogUnread),
     logsToRead: [...unread, ...findUnread(between)].flatMap(({ logsToRead }) => logsToRead),
   };
+}
+
+/** Whether only a log shows the backup, and a later run whose log wasn't read may have pruned it. */
+function mayBePrunedUnread(backup: BackupCopy | undefined, { guest, history }: GuestHistory): boolean {
+  if (backup?.source !== 'log' || history === undefined) return false;
+  const isLater = (task: Task): boolean => wasActiveAfter(task, backup.time ?? 0) && mayHaveSaved(task, guest, history.now);
+  return derive(history, listUnreadTasks).some(isLater);
 }
 
 /** Returns the newest backups, and the oldest whose disks can still be found out, since a disk may have been lost weeks ago. */
