@@ -10,18 +10,28 @@ export function asksForFigures(fields: readonly string[] = []): boolean {
 }
 
 export function emptyColumnNotes(verdicts: readonly GuestCoverage[], fields: readonly string[] = []): readonly string[] {
-  const lacksServer = verdicts.some(({ safety }) => safety === undefined);
-  const lacksList = verdicts.some(({ safety, targets = [] }) => safety === undefined && targets.some(isOutOfReach));
-  const lacksLog = verdicts.some(({ usableCopies: [last], results }) => last && resultBehind(last, results)?.log === undefined);
   return said([
-    lacksServer &&
-      fields.some((field) => field.startsWith('second_copy')) &&
+    fields.some((field) => field.startsWith('second_copy')) &&
+      verdicts.some(lacksServer) &&
       "second_copy needs a connected backup server, so an empty cell doesn't mean no. get_guest with sections=backups shows one guest's backups on each storage.",
-    (lacksList || verdicts.some(restsOnLogs)) &&
-      fields.includes('oldest_backup') &&
+    fields.includes('oldest_backup') &&
+      verdicts.some(lacksList) &&
       "oldest_backup is empty where a storage can't be listed: the task logs don't show how far back its backups go.",
-    lacksLog &&
-      asksForFigures(fields) &&
+    asksForFigures(fields) &&
+      verdicts.some(lacksLastLog) &&
       "took and archive_size are empty where the backup's log wasn't read, so that guest may be the slowest or largest.",
   ]);
+}
+
+function lacksServer({ safety }: GuestCoverage): boolean {
+  return safety === undefined;
+}
+
+function lacksList(coverage: GuestCoverage): boolean {
+  const { targets = [] } = coverage;
+  return restsOnLogs(coverage) || (lacksServer(coverage) && targets.some(isOutOfReach));
+}
+
+function lacksLastLog({ usableCopies: [last], results }: GuestCoverage): boolean {
+  return last !== undefined && resultBehind(last, results)?.log === undefined;
 }
