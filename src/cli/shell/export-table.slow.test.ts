@@ -7,7 +7,7 @@ afterAll(() => harness.close());
 
 async function csvOf(tool: string, args = {}, table?: string) {
   const ask = (cursor: string | undefined) => harness.call(tool, { ...args, cursor }, { tables: true, maxChars: 2_000 });
-  const result = await exportTable({ tool, table, limit: undefined, ask });
+  const result = await exportTable({ tool, args, table, limit: undefined, ask });
   if (!('csv' in result)) throw new Error(result.text);
   return { ...result, lines: result.csv.trimEnd().split('\r\n') };
 }
@@ -29,7 +29,7 @@ it('follows the cursor of a tool that reads guest by guest, and says what is mis
 
 it('keeps formulas as text, and negative numbers as numbers', async () => {
   const rows = [['=1+1', -5, ['@a', 'b'], 'x;=1', 'say "hi"', false, null]];
-  const tables = { headline: '', gaps: [], cursor: undefined, tables: [{ name: 't', paged: false, keys: ['k'], rows }] };
+  const tables = { headline: '', gaps: [], absentTables: [], tables: [{ name: 't', paged: true, keys: ['k'], rows }] };
   const outcome = { ...(await harness.call('list_nodes')), tables };
   expect(await exportTable({ tool: 'list_nodes', table: undefined, limit: undefined, ask: async () => outcome })).toMatchObject({
     csv: `\uFEFFk\r\n'=1+1,-5,"'@a, b","x;=1","say ""hi""",false,\r\n`,
@@ -40,7 +40,7 @@ it('names the tables if the wanted one is not there', async () => {
   await expect(csvOf('list_nodes', {}, 'guests')).rejects.toThrow(/has nodes/);
 });
 
-it('writes the table that the tool is named after, though another is longer', async () => {
+it('writes the table of the first section, though another is longer', async () => {
   const { lines } = await csvOf('get_firewall_rules', { sections: ['rules', 'macros'] });
   expect(lines[0]).toContain('pos,state,type,action');
 });

@@ -3,6 +3,7 @@ import { stringify } from 'csv-stringify/sync';
 import type { ExportedTable, Tables } from '../../answer/render-tables.ts';
 import type { ToolOutcome } from '../../toolkit/run-tool.ts';
 import { unique } from '../../util/collections/unique.ts';
+import { mainTablesOf } from './main-table.ts';
 import { type ExportedPage, isScan, joinHeadlines, joinSideRows, type ReadPage, readPages } from './read-pages.ts';
 import { UsageError } from './tool-words.ts';
 
@@ -14,7 +15,8 @@ export interface Export extends Pick<ToolOutcome, 'errorKind'> {
 
 export interface ExportRequest {
   readonly tool: string;
-  /** The table to write. Default: the one with a cursor, the one that the tool is named after, or else the longest. */
+  readonly args?: Readonly<Record<string, unknown>>;
+  /** The table to write. Default: the call's main table. */
   readonly table: string | undefined;
   readonly limit: number | undefined;
   readonly ask: ReadPage;
@@ -23,13 +25,15 @@ export interface ExportRequest {
 /** Returns the failed call instead if any page fails, because half a list would pass for the whole. */
 export async function exportTable({
   tool,
+  args = {},
   table,
   limit = Number.POSITIVE_INFINITY,
   ask,
 }: ExportRequest): Promise<Export | ToolOutcome> {
   const first = await ask(undefined);
   if (first.tables === undefined) return { ...first, isError: true };
-  const name = table ?? mainTable(first.tables.tables, tool)?.name;
+  const main = mainTable(first.tables, tool, args);
+  const name = table ?? main?.name;
   const tableIn = ({ tables }: ExportedPage) => tables.tables.find((candidate) => candidate.name === name);
   const firstPage = { ...first, tables: first.tables };
   const isPaged = tableIn(firstPage)?.paged === true;
@@ -40,7 +44,9 @@ export async function exportTable({
   // A scan's side table can continue, or even begin, on a later page.
   const pages = await readPages(firstPage, ask, (read) => !(isPaged || isScan(read)) || rowsOf(read).length >= limit);
   if ('isError' in pages) return pages;
-  const chosen = pages.flatMap((page) => tableIn(page) ?? [])[0];
+  // An absent main table is empty, unless it may be absent because something couldn't be read.
+  const isEmptyMain = name === main?.name && (first.unexpectedGaps ?? []).length === 0;
+  const chosen = pages.flatMap((page) => tableIn(page) ?? [])[0] ?? (isEmptyMain ? main : undefined);
   // The table may be missing only because a cluster or server can't be read.
   if (chosen === undefined && first.errorKind !== undefined) return { ...first, isError: true };
   if (chosen === undefined) throw noSuchTable(first.tables);
@@ -56,17 +62,25 @@ export async function exportTable({
   return { csv: toCsv({ ...chosen, rows: rowsOf(pages).slice(0, limit) }), remarks: [...remarks], errorKind: first.errorKind };
 }
 
-function mainTable(tables: readonly ExportedTable[], tool: string): ExportedTable | undefined {
-  return (
-    tables.find(({ paged }) => paged) ??
-    tables.find(({ name }) => name === tool.split('_').at(-1)) ??
-    tables.toSorted((a, b) => b.rows.length - a.rows.length)[0]
+function mainTable(
+  { tables, absentTables }: Tables,
+  tool: string,
+  args: NonNullable<ExportRequest['args']>,
+): ExportedTable | undefined {
+  const declared = [...tables, ...absentTables];
+  const names = mainTablesOf(
+    tool,
+    args,
+    declared.map(({ name }) => name),
   );
+  const firstOf = (some: readonly ExportedTable[]) => names.flatMap((name) => some.filter((table) => table.name === name))[0];
+  return tables.find(({ paged }) => paged) ?? firstOf(tables) ?? firstOf(absentTables);
 }
 
 function noSuchTable({ headline, tables, gaps }: Tables): UsageError {
-  if (tables.length > 0) return new UsageError(`--table: this answer has ${tables.map(({ name }) => name).join(', ')}`);
-  return new UsageError([`--output csv: this answer has no table: ${headline}`, ...gaps].join('\n'));
+  const names = tables.map(({ name }) => name).join(', ');
+  const problem = names === '' ? `--output csv: this answer has no table: ${headline}` : `--table: this answer has ${names}`;
+  return new UsageError([problem, ...gaps].join('\n'));
 }
 
 /** The byte order mark makes Excel read the file as UTF-8. Text that a spreadsheet would run as a formula gets a leading `'`. */
