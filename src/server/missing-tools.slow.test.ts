@@ -121,3 +121,18 @@ test("the small preset's descriptions offer no argument that its schemas lack", 
   const { runtime } = await open({ settings: { toolsets: SMALL_PRESET.toolsets, small: true } });
   expect(listTools(runtime).filter(({ description }) => /\b(?:fields|limit|where|by)=/.test(description))).toEqual([]);
 });
+
+test.each(['text', 'structured'])('a list in a suggested call has its brackets in %s output, also in a note', async (output) => {
+  const { runtime, demo: cluster } = await open({ demo: undefined, settings: { output } });
+  const vmid = 100;
+  const data = [1, 2, 3, 4, 5, 6].map((at) => ({ name: `before${at}`, snaptime: at }));
+  cluster.faults.add({
+    kind: 'changed',
+    match: /\/100\/snapshot/,
+    change: () => ({ status: 200, body: JSON.stringify({ data }) }),
+  });
+  const answer = async (tool, args) =>
+    (await callTool(runtime, tool, args, { caller: ADMIN, signal: new AbortController().signal })).content[0].text;
+  expect(await answer('get_guest_status', { vmid: 114 })).toContain('get_guest vmid=[114]');
+  expect(await answer('get_guest', { vmid })).toContain(`more snapshots (list_snapshots vmid=[${vmid}])`);
+});
