@@ -9,6 +9,7 @@
  */
 
 import { inSentence } from '../../answer/units.ts';
+import { type HaResource, isHaDisarmed } from '../../pve/ha/read-ha.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { derive } from '../../util/collections/derive.ts';
 import { unique } from '../../util/collections/unique.ts';
@@ -69,6 +70,20 @@ function planAvoidingFailback(cluster: ClusterWithoutNode, assessment: MoveOptio
 /** Whether automatic rebalancing, if it is on, can move the guest. It ignores `failback`, but a resource can be exempt. */
 function isMovedByBalancer({ move, resource }: MoveOptions): boolean {
   return isHaMove(move) && resource?.state !== 'ignore' && resource?.autoRebalance !== false;
+}
+
+/**
+ * Says whether automatic rebalancing, which must be on, can send other nodes' guests to the node, and whether maintenance mode
+ * would prevent that. It doesn't help if HA would get stuck on a guest of the node.
+ */
+export function judgeArrivals(cluster: ClusterWithoutNode): 'preventable' | 'possible' | undefined {
+  const { model, node } = cluster;
+  const isMovable = (resource: HaResource): boolean =>
+    resource.node !== node && resource.state === 'started' && resource.autoRebalance !== false;
+  if (isHaDisarmed(model.ha?.status) || ![...(model.ha?.resources.values() ?? [])].some(isMovable)) return undefined;
+  return [...derive(cluster, planMaintenance).values()].every(({ action }) => action === 'HA moves it')
+    ? 'preventable'
+    : 'possible';
 }
 
 /**

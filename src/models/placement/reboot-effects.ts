@@ -11,12 +11,14 @@ import { isEssentialDiskOrBindMount } from './guest-dependencies.ts';
 import { configuredGuests, type Model } from './model.ts';
 import type { ClusterWithoutNode } from './move-options.ts';
 import type { BootFinding } from './next-boot.ts';
-import type { ShutdownPolicy } from './reboot-actions.ts';
+import { needsMaintenanceMode, type ShutdownPolicy } from './reboot-actions.ts';
 import type { Step } from './reboot-steps.ts';
 
 export interface RebootEffects extends ClusterWithoutNode {
   readonly policy: ShutdownPolicy | undefined;
   readonly isInMaintenance: boolean;
+  /** Set if HA's automatic rebalancing can send guests to the node. Maintenance mode prevents that, if it can be used. */
+  readonly arrivals: 'preventable' | 'possible' | undefined;
   /** The other nodes that would reset themselves, once the guests have moved as planned. */
   readonly fenced: readonly string[];
   /** Also true if Ceph's OSDs weren't read. */
@@ -49,6 +51,11 @@ export interface RebootEffects extends ClusterWithoutNode {
 /** Returns the guests whose step passes the test. */
 export function guestsThat({ steps }: RebootEffects, applies: (step: Step) => boolean): readonly Guest[] {
   return steps.filter(applies).map(({ guest }) => guest);
+}
+
+/** Whether the node should be put into maintenance mode: to move guests away, or to keep others from arriving. */
+export function startsMaintenanceMode({ arrivals, steps }: RebootEffects): boolean {
+  return arrivals === 'preventable' || steps.some(needsMaintenanceMode);
 }
 
 /** Whether the plan moves a guest although its VNet may be missing on the target. */

@@ -13,7 +13,7 @@ export type Preparation =
       readonly kind: 'migrate' | 'start maintenance mode' | 'await moves' | 'await HA' | 'await state';
       readonly guests: readonly Guest[];
     }
-  | { readonly kind: 'set noout' };
+  | { readonly kind: 'prevent arrivals' | 'set noout' };
 
 /**
  * Lists the steps that aren't done yet, in their order. A guest that stops with the node is no step, and neither is one that HA
@@ -30,7 +30,11 @@ export function listPreparations(reboot: Reboot): readonly Preparation[] {
     { kind: 'await state', guests: guestsThat(reboot, ({ guest }) => guest.status === 'unknown') },
   ] as const;
   const openSteps = guestSteps.filter(({ guests }) => guests.length > 0);
-  return needsNoout ? [...openSteps, { kind: 'set noout' }] : openSteps;
+  return [
+    ...(reboot.arrivals === 'preventable' ? [{ kind: 'prevent arrivals' } as const] : []),
+    ...openSteps,
+    ...(needsNoout ? [{ kind: 'set noout' } as const] : []),
+  ];
 }
 
 /**

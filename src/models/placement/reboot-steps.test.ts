@@ -22,6 +22,24 @@ describe("under HA's automatic rebalancing", () => {
     expect([step.action, step.why?.includes('rebalancing') === true]).toEqual([action, action === 'maintenance mode']);
   });
 
+  const elsewhere = (rest = {}) => ha({ node: 'n2', ...rest });
+  test.each([
+    ['can send it a guest', { 101: elsewhere() }, {}, false],
+    ['is off', { 101: elsewhere() }, { options: { crs: { ...ON, 'ha-auto-rebalance': 0 } } }, true],
+    ['is disarmed', { 101: elsewhere() }, { armed: 'disarmed' }, true],
+    ['has only an exempt guest', { 101: elsewhere({ haRow: { 'auto-rebalance': 0 } }) }, {}, true],
+    ['has only a stopped guest', { 101: elsewhere({ ha: 'stopped', status: 'stopped' }) }, {}, true],
+  ])('an empty node needs maintenance mode only if HA can send it a guest: it %s', async (_, guests, cluster, ready) => {
+    const { reboot, notes = [] } = await planOf({ guests, options: { crs: ON }, ...cluster });
+    expect([reboot.safe, reboot.ready, notes.join().includes('node-maintenance enable')]).toEqual(['yes', ready, !ready]);
+  });
+
+  test("maintenance mode isn't advised against arrivals if HA would get stuck in it", async () => {
+    const guests = { 100: ha({ config: { usb0: 'host=1-2' } }), 101: elsewhere() };
+    const { summary, notes } = await planOf({ guests, options: { crs: ON } });
+    expect([summary.includes('rebalancing may send'), notes.join().includes('node-maintenance enable')]).toEqual([true, false]);
+  });
+
   test('a failback stays the reason, as it is certain', async () => {
     const step = await stepOf({ guests: { 100: ha() }, rules: [nodeRule('vm:100', 'n1')], options: { crs: ON } });
     expect(step).toMatchObject({ action: 'maintenance mode', why: expect.stringContaining('back to n1') });
@@ -36,7 +54,10 @@ describe("under HA's automatic rebalancing", () => {
   });
 });
 
+async function planOf(cluster) {
+  return (await askSmall(cluster, 'get_node_status', { node: 'n1', sections: ['reboot'] })).structured;
+}
+
 async function stepOf(cluster) {
-  const { structured } = await askSmall(cluster, 'get_node_status', { node: 'n1', sections: ['reboot'] });
-  return structured.reboot_guests.find(({ vmid }) => vmid === 100);
+  return (await planOf(cluster)).reboot_guests.find(({ vmid }) => vmid === 100);
 }
