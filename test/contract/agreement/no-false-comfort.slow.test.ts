@@ -6,9 +6,22 @@ import { describe, expect, test } from 'vitest';
 import { rows } from '../../../src/view/answers.ts';
 import type { HomeLab } from '../../support/home-lab.ts';
 import { headlineOf, linesOf } from '../../support/read-answer.ts';
-import { FAULTS, healthyLab } from './planted-faults.ts';
+import { FAULTS, healthyLab, replicate } from './planted-faults.ts';
 
 const TOPICS = [...new Set(Object.values(FAULTS).flatMap(({ topics }) => topics))];
+
+/** The tools that list a topic's objects. Their all-clear must name its `scope`, and no check in that scope may alarm beside it. */
+const LISTS = {
+  disks: { tool: 'list_node_disks', comfort: /^no problems/i, scope: /in the ZFS pools/, checksInScope: ['D03', 'D04', 'S05'] },
+  network: { tool: 'list_node_network', comfort: /^found no/i, scope: /down or missing/, checksInScope: ['W04', 'W05', 'W06'] },
+  replication: { tool: 'list_replication', comfort: /on schedule/, scope: /replica is .* old/, checksInScope: ['R01', 'R02'] },
+};
+
+test.each(Object.values(LISTS))('$tool gives its all-clear while nothing is wrong', async ({ tool, comfort }) => {
+  const lab = healthyLab();
+  replicate(lab);
+  expect(headlineOf((await lab.ask(tool, { node: 'pve1' })).text)).toMatch(comfort);
+});
 
 async function alarmsOf(lab: HomeLab, args = {}) {
   const { viewData } = await lab.ask('check_health', args);
@@ -66,6 +79,19 @@ describe.each(Object.entries(FAULTS))('%s', (_, fault) => {
     expect(await findingsOf(vmid ?? 100)).toContainEqual(expect.objectContaining({ id: `PVE-${check}`, severity }));
     expect((await findingsOf(101)).map(({ id }) => id)).not.toContain(`PVE-${check}`);
   });
+
+  test.each(topics.filter((topic) => topic in LISTS))(
+    'gets no all-clear from the list of %s, unless that covers less',
+    async (topic) => {
+      const { tool, comfort, scope, checksInScope } = LISTS[topic];
+      const listedLab = healthyLab();
+      replicate(listedLab);
+      plant(listedLab);
+      const headline = headlineOf((await listedLab.ask(tool, { node: 'pve1' })).text);
+      if (checksInScope.includes(check)) expect(headline).not.toMatch(comfort);
+      else if (comfort.test(headline)) expect(headline).toMatch(scope);
+    },
+  );
 
   test.each(narrowQuestions())('gets no comfort from %s %j', async (tool, args) => {
     const { text, viewData } = await lab.ask(tool, args);

@@ -31,6 +31,15 @@ export function healthyLab(): HomeLab {
   return lab;
 }
 
+/** Replicates guest 100 to a second node. */
+export function replicate(lab: HomeLab, state = {}) {
+  const job = { id: '100-0', guest: 100, type: 'local', source: 'pve1', target: 'pve2', schedule: '*/15' };
+  const synced = { fail_count: 0, last_try: NOW - 60, last_sync: NOW - 60, next_sync: NOW + 840, ...state };
+  lab.nodes = ['pve1', 'pve2', 'pve3'];
+  lab.responses['/cluster/replication'] = [job];
+  lab.responses['/nodes/{node}/replication'] = ({ node }) => (node === 'pve1' ? [{ ...job, ...synced }] : []);
+}
+
 export function logInKernel(lab: HomeLab, message: string) {
   const entry = (age: number, msg: string) => ({ t: 1e6 * (NOW - age), id: 'kernel', p: 6, msg });
   const cursor = (age: number, i: number) => ({ ty: 'cursor', c: `s=1;i=${i};b=1;t=${(1e6 * (NOW - age)).toString(16)}` });
@@ -182,6 +191,18 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     topics: ['tasks', 'backups'],
     vmid: 100,
     plant: (lab) => lab.addTask('vzdump', 100, HOUR, 'job errors'),
+  },
+  'a failing replication': {
+    check: 'R01',
+    topics: ['replication'],
+    vmid: 100,
+    plant: (lab) => replicate(lab, { fail_count: 9, error: 'no tunnel IP received', last_sync: NOW - 5 * HOUR }),
+  },
+  'a late replication': {
+    check: 'R02',
+    topics: ['replication'],
+    vmid: 100,
+    plant: (lab) => replicate(lab, { last_try: NOW - 5 * HOUR, last_sync: NOW - 5 * HOUR, next_sync: NOW - 4 * HOUR }),
   },
   'a dead scheduler': {
     check: 'N08',
