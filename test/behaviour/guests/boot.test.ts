@@ -21,6 +21,7 @@ describe('under HA', () => {
     const verdicts = [
       ...(note ?? '')
         .replace('is set to start', 'starts')
+        .replace('is set not to start', "doesn't start")
         .matchAll(/(?:(whether) HA starts|HA (starts|doesn't start)) ([\d, ]+)/g),
     ];
     return Object.fromEntries(verdicts.map(([, doubt, verdict = doubt, vmids]) => [verdict, vmids]));
@@ -50,6 +51,11 @@ describe('under HA', () => {
   test('a search for the setting says so too', async () => {
     expect(await startsIn(mixed(), 'search_inventory', { query: 'onboot=0' })).toEqual({ starts: '100', whether: '105' });
     expect(await startsIn(mixed(), 'search_inventory', { query: 'agent=1' })).toEqual({});
+  });
+
+  test("the note says only what HA is set to do, since a guest's state doesn't show that HA is disarmed", async () => {
+    const [note] = await notesAbout('under HA', mixed(), 'get_guest_config', { vmid: 102 });
+    expect(note).toMatch(/unless it is disarmed.* HA is set not to start 102\.$/);
   });
 
   test("a snapshot's settings get no note", async () => {
