@@ -1,8 +1,10 @@
 /** What an answer says where the API shows only part of the truth. */
 
 import { describe, expect, test } from 'vitest';
+import { askSmall } from '../../support/ask-small-cluster.ts';
 import { DAY, HOUR, HomeLab, NOW } from '../../support/home-lab.ts';
 import { linesOf, openingOf } from '../../support/read-answer.ts';
+import { nodeRule } from '../../support/small-cluster.ts';
 
 const dataOf = async (lab, tool: string, args = {}) => (await lab.ask(tool, args, { form: 'structured' })).structured;
 const rebootOf = async (lab) => (await dataOf(lab, 'get_node_status', { node: 'pve1', sections: ['reboot'] })).reboot;
@@ -212,4 +214,105 @@ test('the Hidden line names each container whose configuration is refused', asyn
       : undefined;
   const { hidden } = await dataOf(lab, 'check_health', { check: ['G24'] });
   expect(JSON.stringify(hidden).match(/\/vms\/\d+/g)).toEqual(['/vms/101', '/vms/103']);
+});
+
+test("a guest isn't said to be on an unlisted bridge if its node's network is unread", async () => {
+  const lab = new HomeLab();
+  lab.addGuest(100);
+  lab.fails = ({ path }) => (path.endsWith('/network') ? { status: 500, reason: 'failed' } : undefined);
+  const { summary, reboot } = await dataOf(lab, 'get_node_status', { node: 'pve1', sections: ['reboot'] });
+  expect([reboot.safe, summary.includes("doesn't list")]).toEqual(['unknown', false]);
+});
+
+describe('a replica', () => {
+  const container = (mp0, rest = {}) => ({
+    type: 'lxc',
+    config: { rootfs: 'tank:subvol-100-disk-0', mp0 },
+    replicas: { n2: {} },
+    ...rest,
+  });
+
+  test.each([
+    ['tank:subvol-100-disk-1,mp=/data,replicate=0', ['mp0']],
+    ['hidden:subvol-100-disk-1,mp=/data,replicate=0', ['mp0']],
+    ['tank:subvol-100-disk-1,mp=/data', undefined],
+    ['nas:100/vm-100-disk-1.raw,mp=/data,replicate=0', undefined],
+    ['/srv/data,mp=/data,replicate=0', undefined],
+  ])('of a guest with %s lacks %j', async (mp0, disks) => {
+    const cluster = { guests: { 100: container(mp0) } };
+    const list = (await askSmall(cluster, 'list_replication')).structured;
+    const guest = (await askSmall(cluster, 'get_guest', { vmid: 100, sections: ['replication'] })).structured;
+    expect([list.jobs[0].left_out, guest.replication[0].left_out]).toEqual([disks, disks]);
+    expect([list.summary, guest.summary].map((summary) => summary.includes('mp0'))).toEqual([!!disks, !!disks]);
+  });
+
+  test.each([
+    ['is stale', container('tank:subvol-100-disk-1', { replicas: { n2: { disable: 1, last_sync: 1e9 } } }), ['PVE-H14']],
+    ['lacks a disk', container('tank:subvol-100-disk-1,replicate=0'), ['PVE-G18']],
+    ["doesn't exist", container('tank:subvol-100-disk-1', { replicas: {} }), []],
+  ])('that HA needs and that %s gives area=replication the alarms %j', async (_, guest, ids) => {
+    const cluster = { guests: { 100: { ...guest, ha: 'started' } }, rules: [nodeRule('ct:100', 'n1,n2', { strict: 1 })] };
+    const { findings = [] } = (await askSmall(cluster, 'check_health', { area: ['replication'], severity: 'warning' }))
+      .structured;
+    expect(findings.map(({ id }) => id)).toEqual(ids);
+  });
+});
+
+test.each([
+  ['a static address', 'bridge=vmbr0,ip=10.0.0.5/24', true],
+  ['DHCP', 'bridge=vmbr0,ip=dhcp', false],
+  ['a fault', 'bridge=vmbr9,ip=10.0.0.5/24', false],
+])("a guest's network with %s says that duplicates weren't checked", async (_, net0, saysSo) => {
+  const lab = new HomeLab();
+  lab.addGuest(100, { type: 'lxc', config: { net0: `name=eth0,hwaddr=BC:24:11:00:00:64,${net0}` } });
+  expect(
+    linesOf((await lab.ask('get_guest_network', { vmid: 100 })).text, 'Not checked')
+      .join()
+      .includes('duplicates'),
+  ).toBe(saysSo);
+});
+
+test.each([
+  [500, {}, false],
+  [500, { list: 'acl' }, false],
+  [500, { on: '/' }, false],
+  [500, { user: 'root@pam' }, false],
+  [403, {}, true],
+  [403, { list: 'acl' }, true],
+])('a status %d for the ACL, with %j, is blamed on the token: %s', async (status, args, isBlamed) => {
+  const lab = new HomeLab();
+  lab.fails = ({ path }) => (path === '/access/acl' ? { status, reason: 'failed' } : undefined);
+  expect(/this token can't read/i.test((await dataOf(lab, 'review_access', args)).summary)).toBe(isBlamed);
+});
+
+test.each([
+  ['yesterday', NOW - DAY, 0, true],
+  ['tomorrow', NOW + DAY, 0, false],
+  ['never, although its user has', 0, NOW - DAY, true],
+])('the first line names a token that expires %s', async (_, ofToken, ofUser, isNamed) => {
+  const lab = new HomeLab();
+  lab.responses['/access/users'] = [
+    { userid: 'ci@pve', enable: 1, expire: ofUser, tokens: [{ tokenid: 'deploy', expire: ofToken }] },
+  ];
+  expect((await dataOf(lab, 'review_access', { list: 'tokens' })).summary.includes('ci@pve!deploy has expired')).toBe(isNamed);
+});
+
+test.each([
+  ['qmstart', 'started', 'HA or root@pam'],
+  ['qmstart', undefined, 'root@pam'],
+  ['qmsnapshot', 'started', 'root@pam'],
+])('a %s by root of a guest whose HA state is %s was begun by %s', async (type, hastate, who) => {
+  const lab = new HomeLab();
+  lab.addGuest(100, { row: { hastate } });
+  lab.addTask(type, 100, HOUR);
+  expect((await dataOf(lab, 'list_recent_tasks', { vmid: 100 })).summary).toContain(` by ${who}`);
+});
+
+test.each([
+  [5 * HOUR, false],
+  [90 * DAY, true],
+])('package lists that were refreshed %d s ago are doubted: %s', async (age, isDoubted) => {
+  const lab = new HomeLab();
+  lab.addTask('aptupdate', '', age);
+  expect((await lab.ask('list_updates')).text.includes('out of date')).toBe(isDoubted);
 });

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { askSmall } from '../../support/ask-small-cluster.ts';
+import { HomeLab } from '../../support/home-lab.ts';
 import type { SmallGuest } from '../../support/small-cluster.ts';
 
 const CARD = { vendor: '0x10de', device: '0x2504', subsystem_vendor: '0x1458', subsystem_device: '0x3863', iommugroup: 14 };
@@ -64,4 +65,25 @@ test.each<[SmallGuest, boolean]>([
   const further = { '/nodes/n1/qemu/100/status/current': { status: guest.status ?? 'running' } };
   const { structured } = await askSmall({ guests: { 100: guest } }, 'get_guest', { vmid: 100 }, further);
   expect(JSON.stringify(structured).includes('list_hardware')).toBe(leads);
+});
+
+test.each([
+  [1, 'yes'],
+  [0, 'differs'],
+])('a mapping for vGPUs whose card has mdev=%d is present: %s', async (mdev, present) => {
+  const cluster = { mappings: { pci: [{ id: 'gpu', mdev: 1, map: [MAP.replace(';0000:02:00.0', '')] }] } };
+  const further = { '/nodes/n1/hardware/pci': [{ id: '0000:01:00.0', ...CARD, mdev }] };
+  expect((await askSmall(cluster, 'list_hardware', { node: 'n1' }, further)).structured.mappings).toMatchObject([{ present }]);
+});
+
+test('a mapped card of a class that the API hides by default is present, and bridges stay out of the list', async () => {
+  const lab = new HomeLab();
+  const devices = [
+    { id: '0000:00:01.0', ...CARD, class: '0x060400' },
+    { id: '0000:01:00.0', ...CARD, class: '0x0b4000' },
+  ];
+  lab.responses['/cluster/mapping/pci'] = [{ id: 'card', map: [MAP.replace('n1', 'pve1').replace(';0000:02:00.0', '')] }];
+  lab.responses['/nodes/{node}/hardware/pci'] = ({ query }) => (query['pci-class-blacklist'] === '' ? devices : []);
+  const { structured } = await lab.ask('list_hardware', {}, { form: 'structured' });
+  expect(structured).toMatchObject({ pci: [{ address: '0000:01:00.0' }], mappings: [{ present: 'yes' }] });
 });

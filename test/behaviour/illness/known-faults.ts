@@ -5,31 +5,8 @@
 const deadlines = (first: number, last: number) => Array.from({ length: last - first + 1 }, (_, at) => `deadline ${first + at}`);
 
 const CEPH = ['/storage', '/cluster/ceph/status', ...['crush', 'osd', 'pool'].map((list) => `/nodes/{node}/ceph/${list}`)];
-const ACCESS = { 'review_access {}': ['/access/acl', '/access/roles'] };
-const MORE_ACCESS = {
-  ...ACCESS,
-  'review_access {"on":"/"}': ['/access/roles', '/access/users', ...deadlines(2, 4)],
-  'review_access {"user":"root@pam"}': ['/access/acl', '/access/roles', ...deadlines(2, 4)],
-  'review_access {"on":"/","privilege":"VM.Backup"}': ['/access/acl', '/access/users', ...deadlines(2, 4)],
-};
 
 export const KNOWN_FAULTS = [
-  {
-    what: "Guests are said to be on a bridge that their node doesn't list, although its network wasn't read.",
-    shows: /absence: .* doesn't list/,
-    trials: { 'answers on the company': { 'get_node_status {"node":"pve1","sections":["reboot"]}': ['/nodes/{node}/network'] } },
-  },
-  {
-    what: 'The token is blamed for a request that failed, or that had no time.',
-    shows: /blames the token/,
-    trials: {
-      'answers on the simulator': MORE_ACCESS,
-      'answers on the company': MORE_ACCESS,
-      'answers in the office': ACCESS,
-      'answers in the barn': ACCESS,
-      'a sample': { 'review_access {}': ['/access/roles'], 'review_access {"on":"/"}': ['/access/roles'] },
-    },
-  },
   {
     what: "A Ceph pool, even a full one, shows more free space than it can take if Ceph can't be read, and nothing says so.",
     shows: /free_bytes changes/,
@@ -67,19 +44,6 @@ export const KNOWN_FAULTS = [
         'get_incident_timeline {}': ['/nodes/{node}/qemu/{vmid}/pending'],
         'get_incident_timeline {"node":"pve1"}': ['/nodes/{node}/qemu/{vmid}/pending'],
       },
-    },
-  },
-  {
-    what: "A device that a guest names in two ways counts as two if the mappings or devices can't be read.",
-    shows: /figure: .* devices or host folders/,
-    trials: {
-      'answers on the simulator': {
-        'list_hardware {"node":"pve1"}': [
-          ...['dir', 'pci', 'usb'].map((kind) => `/cluster/mapping/${kind}`),
-          '/nodes/{node}/hardware/pci',
-        ],
-      },
-      'a sample': { 'list_hardware {}': ['deadline 18'] },
     },
   },
   {
