@@ -39,6 +39,7 @@ const ACCEPTS: Readonly<Record<string, string>> = {
   exact: 'true or false, without quotes',
   fault: 'the fault as text, such as "scsi1"',
   cause: 'an object with "id", "on" and "fault"',
+  untilFull: 'true or false, without quotes',
   allWarnings: 'true or false, without quotes',
   tag: 'a tag of guests',
   cluster: "a cluster's name",
