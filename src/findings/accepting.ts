@@ -13,7 +13,7 @@
  * guests.
  */
 
-import type { Acceptance, AcceptedEntries, GuestIdentity, HealthSettings } from '../config/settings.ts';
+import type { Acceptance, AcceptedCause, AcceptedEntries, GuestIdentity, HealthSettings } from '../config/settings.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { unique } from '../util/collections/unique.ts';
 import { isoDay } from '../util/time/typed-times.ts';
@@ -44,7 +44,7 @@ export interface Accepted extends CheckFinding {
 }
 
 /**
- * Why an entry accepts nothing. For example, `worse` means that the finding has become more severe, and `other-guest` that
+ * Why an entry accepts nothing. For example, `worse` means that the finding has become more severe or its object full, and `other-guest` that
  * the VMID now belongs to another guest. `LAPSE_TEXT` in accept-text.ts words each.
  */
 export type Lapse = 'expired' | 'other-guest' | 'worse' | 'cause-gone' | 'other-address' | 'unmatched';
@@ -96,6 +96,9 @@ export function faultOfAnyGuest(result: Pick<CheckFinding, 'finding'>): string {
   return words.map((word) => (vmids.includes(word) ? '<vmid>' : word)).join(' ');
 }
 
+/** Whether a cause that wasn't found is known to have ended, because its check has judged its object. */
+export type EndTest = (cause: AcceptedCause) => boolean;
+
 /**
  * Splits the findings into open and accepted ones, and lists the entries that have lapsed.
  * @param now in seconds since the epoch
@@ -105,8 +108,9 @@ export function applyEntries(
   entries: readonly Acceptance[],
   objects: ClusterObjects,
   now: number,
+  hasEnded: EndTest = () => true,
 ): AppliedEntries {
-  const { acceptedBy, covered, lapsed } = applyToMatches(findings, entries, objects, now);
+  const { acceptedBy, covered, lapsed } = applyToMatches(findings, entries, objects, now, hasEnded);
   // A finding that sums up others, such as "Backup job fails often", is also accepted by an entry for one of those.
   for (const result of findings.filter((candidate) => !acceptedBy.has(candidate))) {
     const entry = findEntryForSummary(result, entries, objects, now);
@@ -137,6 +141,7 @@ function applyToMatches(
   entries: readonly Acceptance[],
   objects: ClusterObjects,
   now: number,
+  hasEnded: EndTest,
 ): EntryResults {
   const findingsFor = createMatcher(findings, objects);
   const acceptedBy = new Map<CheckFinding, Acceptance>();
@@ -148,10 +153,17 @@ function applyToMatches(
     return entry !== undefined && entry.cause === undefined;
   }
 
+  /** A cause that wasn't checked, such as a hard disk that a quick look leaves asleep, is taken to last as long as its entry. */
+  function lastsAndIsAccepted(cause: AcceptedCause): boolean {
+    const found = findingsFor({ ...cause, exact: true });
+    if (found.length > 0) return found.some(isAcceptedInOwnRight);
+    return withoutCause.some((entry) => isEntryFor(cause, entry) && !hasExpired(entry, now)) && !hasEnded(cause);
+  }
+
   function lapseConsideringCause(entry: Acceptance, result: CheckFinding): Lapse | undefined {
-    // An entry with a `cause` was accepted as the effect of another finding. It applies only while that is still found, and is
-    // accepted in its own right.
-    const isCauseGone = entry.cause !== undefined && !findingsFor({ ...entry.cause, exact: true }).some(isAcceptedInOwnRight);
+    // An entry with a `cause` was accepted as the effect of another finding. It applies only while that lasts, and is accepted
+    // in its own right.
+    const isCauseGone = entry.cause !== undefined && !lastsAndIsAccepted(entry.cause);
     return isCauseGone ? 'cause-gone' : lapseOf(entry, result, objects, now);
   }
 
@@ -170,6 +182,11 @@ function applyToMatches(
     lapsed.push({ entry, lapse: lapse ?? 'unmatched' });
   }
   return { acceptedBy, covered, lapsed };
+}
+
+function isEntryFor(cause: AcceptedCause, { id, on = cause.on, fault = cause.fault, tag }: Acceptance): boolean {
+  // An entry for a tag has a placeholder for the guest in its fault.
+  return id === cause.id && on === cause.on && (tag !== undefined || fault === cause.fault);
 }
 
 /** Finds an entry that accepts a failure which this finding sums up. Neither that failure nor its cause need be there today. */
@@ -333,7 +350,8 @@ function lapseOf(entry: Acceptance, result: CheckFinding, objects: ClusterObject
   const { identity: guestWhenAccepted } = entry;
   if (isOtherGuest(guestWhenAccepted, guestAtFault(result, objects))) return 'other-guest';
   const isMoreSevereThanAccepted = entry.severity !== undefined && rankOf(result.severity) < rankOf(entry.severity);
-  return isMoreSevereThanAccepted ? 'worse' : undefined;
+  const hasBecomeFull = entry.untilFull === true && result.finding.stopsWrites !== undefined;
+  return isMoreSevereThanAccepted || hasBecomeFull ? 'worse' : undefined;
 }
 
 /** Whether a VMID now belongs to a different guest. Unknown fields are ignored: a guest on an offline node has no name. */

@@ -2,13 +2,13 @@ import { expect, test } from 'vitest';
 import { createCallContext } from '../../../src/api/call.ts';
 import { NO_GAPS } from '../../../src/api/reading.ts';
 import { checkContext } from '../../../src/findings/check.ts';
+import { createResultLookup } from '../../../src/findings/check-result.ts';
 import { healthChecks } from '../../../src/health/all-checks.ts';
 import { readHealthBase } from '../../../src/health/engine/read-base.ts';
 import { examine } from '../../../src/health/run/examine.ts';
 import { judgeHealth } from '../../../src/health/run/judge.ts';
 import { runResultsOf } from '../../../src/health/run/run-results.ts';
 import { clusterCallIn } from '../../../src/pve/api/call.ts';
-import { createResultLookup } from '../../../src/report/compare/check-result.ts';
 import { openHarness } from '../../support/harness.ts';
 
 test('readings name their objects as findings do, so that a repair is never "no longer listed"', async () => {

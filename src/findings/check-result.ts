@@ -11,11 +11,11 @@
  * `fault`, such as `scsi1`, tells it from the check's other findings on that object.
  */
 
-import type { CheckInfo } from '../../findings/check.ts';
-import { EVERY_OBJECT, type FactValues, type ListedObject } from '../../findings/fact-values.ts';
-import { onStorage } from '../../findings/finding.ts';
-import type { SavedFinding } from '../../findings/health-run.ts';
-import { groupBy } from '../../util/collections/group-by.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import type { CheckInfo } from './check.ts';
+import { EVERY_OBJECT, type FactValues, type ListedObject } from './fact-values.ts';
+import { onStorage } from './finding.ts';
+import type { SavedFinding } from './health-run.ts';
 
 /**
  * - `passed`: the check had all the values that it needs
@@ -24,7 +24,9 @@ import { groupBy } from '../../util/collections/group-by.ts';
  */
 type CheckResult = 'passed' | 'unknown' | 'unlisted';
 
-type ResultLookup = (old: SavedFinding) => CheckResult;
+type EarlierFinding = Pick<SavedFinding, 'check' | 'on' | 'fault' | 'node' | 'vmid' | 'device'>;
+
+type ResultLookup = (old: EarlierFinding) => CheckResult;
 
 /** Returns a function that gives today's result for an earlier finding that its check no longer reports. */
 export function createResultLookup(factValues: readonly FactValues[], checks: ReadonlyMap<string, CheckInfo>): ResultLookup {
@@ -43,7 +45,7 @@ function createJudgeForFact({ mustStillList, objects }: FactValues, checks: Read
   const byDevice = groupBy(objects, ({ device }) => device);
 
   /** Finds the finding's own object. A disk is found by its `device` (node and serial number), because its name can change. */
-  function findOwnObjects({ on: objectName, device }: SavedFinding): readonly ListedObject[] {
+  function findOwnObjects({ on: objectName, device }: EarlierFinding): readonly ListedObject[] {
     const sameName = byName.get(objectName) ?? [];
     if (device === undefined) return sameName;
     // A dying disk may no longer give its serial number.
@@ -54,7 +56,7 @@ function createJudgeForFact({ mustStillList, objects }: FactValues, checks: Read
    * Finds the other objects that a pass depends on, such as a disk's node. If the fact is about nodes and the finding names none,
    * it is taken to compare them, and depends on them all.
    */
-  function findOwners(old: SavedFinding): readonly ListedObject[] {
+  function findOwners(old: EarlierFinding): readonly ListedObject[] {
     const comparesNodes = mustStillList === 'node' && old.node === undefined;
     return comparesNodes ? objects : possibleOwnerNames(old).flatMap((name) => byName.get(name) ?? []);
   }
@@ -63,7 +65,7 @@ function createJudgeForFact({ mustStillList, objects }: FactValues, checks: Read
    * `mustStillList` says what the fact must list for a pass: the `object` itself, as for a disk, which may have died if it has
    * gone, or the finding's `node`. If it is unset, removing the object is a repair.
    */
-  function hasLeftList({ node }: SavedFinding, ownObjects: readonly ListedObject[]): boolean {
+  function hasLeftList({ node }: EarlierFinding, ownObjects: readonly ListedObject[]): boolean {
     if (mustStillList === 'object') return ownObjects.length === 0;
     return mustStillList === 'node' && node !== undefined && !byName.has(node);
   }
@@ -85,7 +87,7 @@ function lacksNeededValue({ missing }: ListedObject, check: CheckInfo | undefine
 }
 
 /** Some objects measure each fault separately, as a disk does its SMART counters. The finding's own must be among them. */
-function isFaultUnmeasured({ fault }: SavedFinding, { faults: measuredFaults }: ListedObject): boolean {
+function isFaultUnmeasured({ fault }: EarlierFinding, { faults: measuredFaults }: ListedObject): boolean {
   return fault !== undefined && measuredFaults !== undefined && !measuredFaults.includes(fault);
 }
 
@@ -93,7 +95,7 @@ function isFaultUnmeasured({ fault }: SavedFinding, { faults: measuredFaults }: 
  * Returns the names that the finding's node, backup server, storage or guest may have among a fact's objects. The fault is
  * included, because a finding about several nodes or guests has one of them as its fault.
  */
-function possibleOwnerNames({ on, node, vmid, fault }: SavedFinding): readonly string[] {
+function possibleOwnerNames({ on, node, vmid, fault }: EarlierFinding): readonly string[] {
   // The name of a part begins with its node or server, as in `pve1 /dev/sdb`.
   const [host] = on.split(' ');
   const storageOnNode = onStorage(on, node).name;
