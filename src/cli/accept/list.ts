@@ -57,9 +57,10 @@ function entryName({ id, on, fault, tag }: Acceptance): string {
   return entryText(on === undefined ? { id, fault, tag } : { id, on: ownWord(faultName({ name: on, fault })), tag });
 }
 
-function termsText({ severity, until, cause, allWarnings }: Acceptance): string {
+function termsText({ severity, untilFull, until, cause, allWarnings }: Acceptance): string {
   const terms = [
     severity && `up to ${severity}`,
+    untilFull && 'until full',
     until && `until ${until}`,
     cause && `with ${entryText({ ...cause, tag: undefined })}`,
     allWarnings && 'by --all-warnings',

@@ -13,21 +13,11 @@
 
 import { CHECK } from '../../findings/check-ids.ts';
 import { type CurrentFinding, objectKey, type SavedFinding } from '../../findings/health-run.ts';
+import { SPACE_CHECKS } from '../../findings/space-checks.ts';
 import type { CarriedFinding, SavedRun } from '../runs.ts';
 import { wasNeverAnnounced } from './announced.ts';
 import type { PairedRuns } from './paired-runs.ts';
 import { visibilityOf } from './run-visibility.ts';
-
-/** The checks that report both "nearly full" and "full". */
-const SPACE_CHECKS: ReadonlySet<string> = new Set([
-  CHECK.storageFull,
-  CHECK.zfsPoolFillingUp,
-  CHECK.thinMetadataFull,
-  CHECK.nonStorageThinPoolFull,
-  CHECK.rootFileSystemFull,
-  CHECK.datastoreFillingUp,
-  CHECK.pbsRootFileSystemFull,
-]);
 
 /** The checks that find a guest paused, hung or down. Others, such as "VM can't start", only predict that. */
 const GUEST_DOWN_CHECKS: ReadonlySet<string> = new Set([
