@@ -68,6 +68,21 @@ const changeBonds = (change) => (facts) => ({
 });
 const mirror = (id, state = 'ONLINE') => vdev(`mirror-${id}`, { state }, vdev(`a${id}`, { state }), vdev(`b${id}`));
 
+const withLinks = (...numbers) => ({
+  quorum: {
+    nodes: ['n1', 'n2', 'n3'].map((name) => ({ node: name, votes: 1, links: new Map(numbers.map((n) => [n, `10.0.${n}.1`])) })),
+  },
+});
+const MAIN = { source: 'http://deb.debian.org/debian trixie trixie-updates main contrib', enabled: true };
+const SECURITY = { source: 'http://security.debian.org/debian-security trixie-security main', enabled: true };
+const disabled = (repository) => ({ ...repository, enabled: false });
+const withoutUpdates =
+  (...repositories) =>
+  () => ({
+    updates: new Map([['n1', []]]),
+    repositories: new Map([['n1', { repositories, remarks: [] }]]),
+  });
+
 const CHAT = { name: 'chat', enabled: true };
 const TO_CHAT = { name: 'm', enabled: true, targets: ['chat'] };
 const deliveredWith = (targets, matcher) => () => ({
@@ -86,6 +101,13 @@ const HA_GUEST_CHECKS = 'H01 H02 H10 H13 H14 H15 H17 G16 G18';
 const SWITCH_OFFS = [
   ["a mirror's faulted disk is detached", 'D03 D10', () => pool(zfsPool([vdev('b')]))],
   ["a bond's dead link is removed", 'W05', changeBonds((ports) => ports.slice(0, 1))],
+  ['a dead link is taken out of corosync', 'Q07 Q11', () => withLinks(0)],
+  [
+    'a link that is down is taken out of corosync',
+    'Q13',
+    () => ({ ...withLinks(1, 2), links: CASES['PVE-Q13'].near[0].links.filter(({ link }) => link > 0) }),
+  ],
+  ["Debian's repositories are disabled", 'U01 U10', withoutUpdates(disabled(MAIN), disabled(SECURITY))],
   [
     "the datacenter's firewall is switched off",
     'F02 F03 F04 F06 F07 F08 F09 F12 F13',
@@ -207,6 +229,29 @@ describe.each(SWITCH_OFFS)('if %s', (_, names, change) => {
   test.each(idsIn(names))('%s is no longer listed', (id) => expect(kindsAfter(id, change)).toEqual(['no_longer_listed']));
 });
 
+test.each(['PVE-Q07', 'PVE-Q11', 'PVE-Q13'])('a corosync link that is repaired resolves %s', (id) =>
+  expect(kindsAfter(id, () => ({ ...withLinks(0, 1, 2), ...CASES[id].near[0] }))).toEqual(['resolved']),
+);
+
+describe('pending updates have gone', () => {
+  const THIRD_PARTY = { source: 'https://apt.example/debian trixie main', origin: 'Example', enabled: true };
+  const PVE = { source: 'http://download.proxmox.com/debian/pve trixie pve-no-subscription', enabled: true };
+
+  test.each([
+    ["Debian's repositories are enabled", [MAIN, SECURITY], 'resolved'],
+    ['a mirror has replaced them', [disabled(MAIN), disabled(SECURITY), { ...THIRD_PARTY, origin: 'Debian' }], 'resolved'],
+    ['the main one is disabled', [disabled(MAIN), SECURITY, THIRD_PARTY], 'no_longer_listed'],
+    ['the security one is disabled', [MAIN, disabled(SECURITY)], 'no_longer_listed'],
+    ['both are removed', [THIRD_PARTY, PVE], 'no_longer_listed'],
+  ])('and %s', (_, repositories, kind) => expect(kindsAfter('PVE-U01', withoutUpdates(...repositories))).toEqual([kind]));
+
+  test.each(['PVE-U02', 'PVE-U03'])("and %s is resolved only while Proxmox's repository is enabled", (id) => {
+    const after = (own) =>
+      changesAfter(only(id), CASES[id].fires)({ ...withoutUpdates(MAIN, SECURITY, own)(), ...CASES[id].near[0] });
+    expect([PVE, disabled(PVE)].flatMap(after)).toMatchObject([{ kind: 'resolved' }, { kind: 'no_longer_listed' }]);
+  });
+});
+
 describe('a risk that has come true, because HA has recovered the guests of its node', () => {
   const recentRecoveries = GUESTS.map(({ vmid }) => ({ vmid, from: 'n1', to: 'n2', time: NOW }));
   const harmless = {
@@ -266,7 +311,7 @@ describe('a failed service', () => {
 });
 
 test('every check that lists protections has a case here', () => {
-  const tested = [...SWITCH_OFFS.flatMap(([, names]) => idsIn(names)), 'PVE-N08', 'PVE-N09'];
+  const tested = [...SWITCH_OFFS.flatMap(([, names]) => idsIn(names)), ...idsIn('N08 N09 U02 U03')];
   const advice = 'name these checks in a row of SWITCH_OFFS in test/contract/health/switched-off.test.ts';
   expect(
     healthChecks.filter(({ id, protections }) => protections.length > 0 && !tested.includes(id)),
