@@ -7,7 +7,7 @@ import { failedOptionalGaps } from '../../../src/health/run/check-gaps.ts';
 import { findingsOf } from '../../support/findings-of.ts';
 import { DAY, factsOf, HOUR, NOW, replication } from '../../support/health-facts.ts';
 import { ReportWorld } from '../../support/report-world.ts';
-import { company, simulated } from './scenes.ts';
+import { company, recorded, simulated } from './scenes.ts';
 import { ask } from './sweeps.ts';
 
 const [everything, demo] = [await simulated(), await company()];
@@ -40,10 +40,22 @@ test("a replica's age is taken when its job was read, however long the other rea
   expect(readAt(NOW - HOUR / 2)).toEqual([]);
 });
 
-test.each(['late', 'late-guests', 'late-journal'])("a report keeps the gap in a check's optional data that is %s", (cause) => {
-  const check = { ...healthChecks.find(({ id }) => id === CHECK.replicationFailing), uses: ['replicationLogs'] };
-  const facts = { ...factsOf({}), replicationLogs: { data: undefined, factGaps: [{ cause, why: 'time ran out' }] } };
-  expect(failedOptionalGaps([check], facts)).toMatchObject([{ cause }]);
+test.each(['late', 'late-guests', 'late-journal', 'no-budget'])(
+  "a report keeps the gap in a check's optional data that is %s",
+  (cause) => {
+    const check = { ...healthChecks.find(({ id }) => id === CHECK.replicationFailing), uses: ['replicationLogs'] };
+    const facts = { ...factsOf({}), replicationLogs: { data: undefined, factGaps: [{ cause, why: 'time ran out' }] } };
+    expect(failedOptionalGaps([check], facts)).toMatchObject([{ cause }]);
+  },
+);
+
+test('a report keeps no gap in optional data for the guests that a large cluster was spared', () => {
+  const check = { ...healthChecks.find(({ id }) => id === CHECK.replicationFailing), uses: ['details'] };
+  const facts = {
+    ...factsOf({}),
+    details: { data: new Map(), factGaps: [{ cause: 'spared', why: 'read for 60 of 90 guests' }] },
+  };
+  expect(failedOptionalGaps([check], facts)).toEqual([]);
 });
 
 test("a disabled job doesn't end the alarm about an old backup while the newest logs can't be read", async () => {
@@ -61,3 +73,17 @@ test("a disabled job doesn't end the alarm about an old backup while the newest 
     { kind: 'unchecked' },
   ]);
 });
+
+test.each(['/storage', '/cluster/ceph/status', '/nodes/{node}/ceph/osd'])(
+  "an ailing Ceph's storages show no free space if %s fails",
+  async (endpoint) => {
+    const barn = await recorded('barn');
+    const freeOf = ({ storages }, isRbd: boolean) =>
+      storages.filter(({ type }) => (type === 'rbd') === isRbd && type !== 'cephfs').map(({ free_bytes }) => free_bytes ?? 0);
+    const usual = (await ask(barn, 'list_storage', {})).result.structured;
+    const answer = await answerWhileFailing(endpoint, barn, 'list_storage', {});
+    expect(Math.max(...freeOf(usual, true))).toBeGreaterThan(0);
+    expect(Math.max(...freeOf(answer, true))).toBe(0);
+    expect(freeOf(answer, false)).toEqual(freeOf(usual, false));
+  },
+);
