@@ -170,9 +170,22 @@ test.each<[string, string, GivenFacts, string]>([
 });
 
 test.each([
+  ['a disk', { scsi0: 's:100/a.raw,size=1G' }, true],
+  ['only an ISO image', { ide2: 's:iso/a.iso,media=cdrom' }, false],
+])(
+  'S01: whether it is certainly critical if a guest has %s on it, and another is unread',
+  (_, config, holdsWithoutOptionalData) => {
+    const known = mapOf({}, detail(guest(100), config));
+    const given = { ...known, storages: inactive('nfs', { content: ['images', 'iso'] }), allGuests: [guest(100), guest(101)] };
+    expect(findingsOf('S01', given)).toMatchObject([{ severity: 'critical', holdsWithoutOptionalData }]);
+  },
+);
+
+test.each([
   ['a job writes to it', {}, true],
   ['it is in no job', { jobs: [] }, false],
-  ["its first node's history wasn't read", { storages: [{ ...usb[0], nodes: ['n0', 'n1'] }] }, false],
+  ["its first node's history wasn't read", { storages: [{ ...usb[0], nodes: ['n0', 'n1'] }] }, true],
+  ["only a new node's history was read", { absences: [{ storage: 's', node: 'n1', isUsual: false, isOfNewNode: true }] }, false],
 ])("S01: whether a storage's unusual absence is certain if %s", (_, given, holdsWithoutOptionalData) => {
   expect(findingsOf('S01', { ...worked, ...oftenAway(false), ...given })).toMatchObject([
     { severity: 'warning', holdsWithoutOptionalData },

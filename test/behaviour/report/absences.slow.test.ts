@@ -74,6 +74,28 @@ describe.each(['backup', 'iso'])('an unused storage with the content %s', (conte
   });
 });
 
+describe("a job's storage", () => {
+  const nasIs = (state) => (world) => Object.assign(world.nas, { state });
+  const stepsOfAlarms = (sent) =>
+    sent.filter(({ changes }) => changes.some((change) => /^(?:new|worse) PVE-S01 nas/.test(change))).map(({ step }) => step);
+
+  test.each([
+    ['dead', [1]],
+    ['asleep', []],
+  ])('that is %s while its first node is off is announced in the steps %j', async (state, steps) => {
+    const world = new ReportWorld();
+    for (const guest of world.guests) guest.node = 'n2';
+    world.nights(2);
+    world.nas.state = 'asleep';
+    expect(stepsOfAlarms(await sentAfter(world, off('n1'), nasIs(state), wait))).toEqual(steps);
+  });
+
+  test('that is off every other day is announced once more, and again if it stays off', async () => {
+    const onAndOff = Array.from({ length: 4 }, () => [nasIs('dead'), nasIs('on')]).flat();
+    expect(stepsOfAlarms(await sentAfter(new ReportWorld(), ...onAndOff, nasIs('dead'), wait, wait))).toEqual([0, 2, 10]);
+  });
+});
+
 describe('an offline node', () => {
   const dieWithGuest = (world) => {
     world.guest(102).node = 'n3';
