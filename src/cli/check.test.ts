@@ -1,6 +1,9 @@
+import { once } from 'node:events';
+import { createServer } from 'node:tls';
 import { startBackupServer } from 'fake-proxmox/pbs/start-backup-server.ts';
 import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import type { DemoRole } from 'fake-proxmox/types.ts';
+import { generate } from 'selfsigned';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { liftTimeLimits } from '../../test/support/lift-time-limits.ts';
 import { type CliResult, runCliInProcess } from '../../test/support/run-cli.ts';
@@ -72,4 +75,14 @@ test('passes without verification, but ends with the warning', async () => {
   const { code, stdout } = await check('auditor', { PROXMOX_VERIFY_TLS: 'false' });
   expect([code, lastLines(stdout, 1)]).toEqual([0, expect.stringContaining('NOT verified for cluster default:')]);
   expect(stdout).not.toMatch(/Over\s+HTTP/);
+});
+
+test("the advice on a custom certificate names its file, and doesn't offer the cluster's CA", async () => {
+  const { cert, private: key } = await generate([{ name: 'commonName', value: 'pve1' }], { keyType: 'ec', algorithm: 'sha256' });
+  const node = createServer({ cert, key }).listen(0, '127.0.0.1');
+  onTestFinished(() => void node.close());
+  await once(node, 'listening');
+  const filesAt = async (url: string) => new Set((await check('auditor', { PROXMOX_URL: url })).stdout.match(/pve[\w-]+\.pem/g));
+  expect(await filesAt(`https://127.0.0.1:${node.address().port}`)).toEqual(new Set(['pve-ssl.pem', 'pveproxy-ssl.pem']));
+  expect(await filesAt(demo.url)).toContain('pve-root-ca.pem');
 });

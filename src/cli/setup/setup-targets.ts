@@ -64,7 +64,7 @@ export const CLUSTER: SetupTarget = {
     '                 (pveproxy-ssl.pem in the same folder, if there is one)',
     'web interface    Node > System > Certificates',
   ],
-  caChoice: { label: "Use the cluster's CA", hint: 'a copy of /etc/pve/pve-root-ca.pem; one file for all nodes' },
+  caChoice: { label: "Use the cluster's CA", hint: 'a copy of /etc/pve/pve-root-ca.pem; one file for all built-in certificates' },
   exampleCaFile: '~/pve-root-ca.pem',
   suggestedToken: 'mcp@pve!assistant',
   offersSystemLog: true,
