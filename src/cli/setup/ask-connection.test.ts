@@ -3,7 +3,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createServer as createTlsServer } from 'node:tls';
+import tls, { createServer as createTlsServer } from 'node:tls';
 import { generate } from 'selfsigned';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { askConnection, askHowToTrust } from './ask-connection.ts';
@@ -83,4 +83,27 @@ test.each([
   const ui = { show: vi.fn(), warn: vi.fn(), confirm: vi.fn(async () => false) };
   expect(await renewTrust(ui, CLUSTER, { urls, tls: { verify: true, fingerprints } })).toBe('untrusted');
   expect(ui.confirm.mock.calls).toEqual([[expect.stringContaining(question), false]]);
+});
+
+test.each([
+  ['this machine trusts', true, 1],
+  ['is self-signed', false, 0],
+])('warns that a pin will end if a certificate which %s has another name: %s', async (_, isTrusted, warnings) => {
+  const { cert, private: key } = await generate([{ name: 'commonName', value: 'pve1.example' }], {
+    keyType: 'ec',
+    algorithm: 'sha256',
+    extensions: [{ name: 'subjectAltName', altNames: [{ type: 2, value: 'pve1.example' }] }],
+  });
+  const server = createTlsServer({ cert, key }).listen(0, '127.0.0.1');
+  onTestFinished(() => server.close());
+  await once(server, 'listening');
+  // Stands in for the machine's list of authorities.
+  const { createSecureContext } = tls;
+  const trust = vi
+    .spyOn(tls, 'createSecureContext')
+    .mockImplementation((options) => createSecureContext({ ...options, ca: isTrusted ? cert : [] }));
+  onTestFinished(() => trust.mockRestore());
+  const ui = { show: vi.fn(), warn: vi.fn(), choose: async () => 'url' };
+  expect(await askHowToTrust(ui, CLUSTER, [`https://127.0.0.1:${server.address().port}`], undefined)).toBe('url');
+  expect(ui.warn).toHaveBeenCalledTimes(warnings);
 });
