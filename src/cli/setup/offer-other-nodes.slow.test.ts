@@ -1,7 +1,13 @@
+import { X509Certificate } from 'node:crypto';
+import dns from 'node:dns';
+import { once } from 'node:events';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { pipeline } from 'node:stream';
+import { connect, createServer } from 'node:tls';
+import { generate } from 'selfsigned';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { liftTimeLimits } from '../../../test/support/lift-time-limits.ts';
 import { hasLoopbackRange, startReachableNodes } from '../../../test/support/reachable-nodes.ts';
 import { offerOtherNodes } from './offer-other-nodes.ts';
@@ -43,9 +49,9 @@ describe.runIf(hasLoopbackRange)('given one node', () => {
     urls: indexes.map((index) => demo.nodes[index].url),
     pins: indexes.map((index) => demo.nodes[index].fingerprint),
   });
-  function caFile() {
+  function caFile(ca = demo.ca) {
     const file = join(mkdtempSync(join(tmpdir(), 'ca-')), 'ca.pem');
-    writeFileSync(file, demo.ca);
+    writeFileSync(file, ca);
     return file;
   }
 
@@ -128,6 +134,50 @@ describe.runIf(hasLoopbackRange)('given one node', () => {
     expect(await offer(withCa)).toMatchObject({ urls: [demo.url], pins: undefined, questions: [] });
     const withName = { ...withCa, PROXMOX_TLS_SERVERNAME: 'localhost' };
     expect(await offer(withName)).toMatchObject({ urls: savedWith(0, 1, 2).urls, pins: undefined });
+  });
+
+  /** Serves the nodes on another port with one trusted certificate, and returns the settings and the names that get looked up. */
+  async function shareCertificate(san: string[], addressOf: (name: string) => string) {
+    const { cert, private: key } = await generate([{ name: 'commonName', value: san[0] }], {
+      keyType: 'ec',
+      algorithm: 'sha256',
+      extensions: [{ name: 'subjectAltName', altNames: san.map((value) => ({ type: 2, value })) }],
+    });
+    let port = 0;
+    for (const { ip, url, listed } of demo.nodes) {
+      Object.assign(listed, { subject: `/CN=${san[0]}`, san, fingerprint: new X509Certificate(cert).fingerprint256 });
+      const node = { host: ip, port: Number(new URL(url).port), rejectUnauthorized: false };
+      const server = createServer({ cert, key }, (socket) => pipeline(socket, connect(node), socket, () => undefined));
+      onTestFinished(() => void server.close());
+      await once(server.listen(port, ip), 'listening');
+      port = server.address().port;
+    }
+    const { lookup } = dns;
+    const resolver = vi.spyOn(dns, 'lookup').mockImplementation((name, ...rest) => lookup(addressOf(name), ...rest));
+    onTestFinished(() => resolver.mockRestore());
+    const settings = {
+      PROXMOX_URL: `https://pve1.lab.example:${port}`,
+      PROXMOX_TLS_FINGERPRINT: undefined,
+      PROXMOX_CA_FILE: caFile(cert),
+    };
+    return { settings, lookedUp: () => new Set(resolver.mock.calls.map(([name]) => name)) };
+  }
+  const NAMES = ['pve1', 'pve2', 'pve3'].map((node) => `${node}.lab.example`);
+  const ownAddress = (name: string) => demo.nodes[NAMES.indexOf(name)].ip;
+
+  test.each([
+    ['a wildcard', ['*.lab.example'], ownAddress, NAMES],
+    ['all their names', NAMES, ownAddress, NAMES],
+    ['a wildcard, and DNS leads every name to the first', ['*.lab.example'], () => demo.nodes[0].ip, NAMES.slice(0, 1)],
+  ])("it tries the nodes' names in the known domain if their certificate has %s", async (_, san, addressOf, hosts) => {
+    const { urls } = await offer((await shareCertificate(san, addressOf)).settings);
+    expect(urls.map((url) => new URL(url).hostname)).toEqual(hosts);
+  });
+
+  test("it looks up no name that the certificate doesn't cover", async () => {
+    const { settings, lookedUp } = await shareCertificate(NAMES.slice(0, 1), ownAddress);
+    await offer(settings);
+    expect(lookedUp()).toEqual(new Set(NAMES.slice(0, 1)));
   });
 
   test('through a VPN, it names each address that it tried, why that failed, and what to type', async () => {
