@@ -23,7 +23,8 @@ function labWith(disk: object) {
 
 async function raisesPool(lab: HomeLab, tool: string, args = {}): Promise<boolean> {
   const { structured } = await lab.ask(tool, args, { form: 'structured' });
-  return structured.findings?.some(({ what }) => what === checkOf('D03').what) === true;
+  // The overview's findings have no id.
+  return structured.findings?.some(({ id, what }) => id?.endsWith('D03') ?? what === checkOf('D03').what) === true;
 }
 
 test.each([

@@ -80,14 +80,14 @@ describe("a job's storage", () => {
     sent.filter(({ changes }) => changes.some((change) => /^(?:new|worse) PVE-S01 nas/.test(change))).map(({ step }) => step);
 
   test.each([
-    ['dead', [1]],
+    ['dead', [0]],
     ['asleep', []],
   ])('that is %s while its first node is off is announced in the steps %j', async (state, steps) => {
     const world = new ReportWorld();
     for (const guest of world.guests) guest.node = 'n2';
     world.nights(2);
     world.nas.state = 'asleep';
-    expect(stepsOfAlarms(await sentAfter(world, off('n1'), nasIs(state), wait))).toEqual(steps);
+    expect(stepsOfAlarms(await sentAfter(world, () => [off('n1'), nasIs(state)].map((act) => act(world)), wait))).toEqual(steps);
   });
 
   test('that is off every other day is announced once more, and again if it stays off', async () => {
