@@ -26,7 +26,7 @@ const CAUSE_CHARS = 150;
 /** Keyed by how the node went down before the boot. */
 const BOOT_NAMES = { clean: 'reboot', abrupt: 'went down without a shutdown', unknown: 'boot' };
 const BOOT_VERBS = { clean: 'rebooted', abrupt: BOOT_NAMES.abrupt, unknown: 'started' };
-export const OUTAGE_VERBS = { down: 'went down', hung: 'stopped responding' };
+export const OUTAGE_VERBS = { down: 'went down', 'left off': 'stayed off after a backup', hung: 'stopped responding' };
 /** Fallback names for events that have neither journal lines nor a name of their own. */
 const SOURCE_NAMES: Partial<Record<EventSource, string>> = {
   ha: 'HA stopped responding',

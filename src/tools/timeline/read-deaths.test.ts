@@ -31,3 +31,22 @@ test.each([
   const { data } = await readDeaths(call, inventory, { guests, tasks: [], node: undefined, from: NOW - DAY, to: NOW }, [digest]);
   expect(data).toHaveLength(count);
 });
+
+test("a container's end in the journal gets the error of the backup that couldn't start it again", async () => {
+  const backup = { upid: 'UPID:n1:00000001:00000001:00000001:vzdump::root@pam:', status: 'OK' };
+  const log = [
+    'INFO: Starting Backup of VM 100 (lxc)',
+    'INFO: restarting vm',
+    'no device',
+    'INFO: Finished Backup of VM 100 (00:01:00)',
+  ];
+  const call = stubCall((path) => {
+    if (path.endsWith('/log')) return log.map((t, at) => ({ n: at + 1, t }));
+    return path === '/nodes/{node}/tasks' ? [{ ...backup, starttime: NOW - HOUR - 5, endtime: NOW - HOUR + 55 }] : [];
+  });
+  const guests = [guest(100, { node: 'n1', type: 'lxc', status: 'stopped' })];
+  const inventory = { guests, nodes: [{ node: 'n1', status: 'online', uptime: DAY }], readAt: NOW };
+  const digest = { node: 'n1', guestEnds: [{ vmid: 100, time: NOW - HOUR }] };
+  const { data } = await readDeaths(call, inventory, { guests, tasks: [], node: undefined, from: NOW - DAY, to: NOW }, [digest]);
+  expect(data).toMatchObject([{ restartError: 'no device', level: 'warning' }]);
+});
