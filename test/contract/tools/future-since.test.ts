@@ -8,6 +8,7 @@ test.each([
   ['check_backup_coverage', { since }],
   ['check_backup_coverage', { since, until }],
   ['get_incident_timeline', { since }],
+  ['get_incident_timeline', { since, until }],
   ['get_metrics', { node: 'pve1', since }],
   ['get_metrics', { node: 'pve1', since: new Date(1000 * NOW).toISOString() }],
   ['get_metrics', { node: 'pve1', since, until }],
@@ -19,7 +20,7 @@ test.each([
 });
 
 test.each([
-  ['get_incident_timeline', { since, until }],
+  ['get_incident_timeline', { since, until, grep: 'error' }],
   ['get_node_log', { node: 'pve1', since }],
   ['list_recent_tasks', { since }],
 ])("%s takes %j, because a node's clock can be ahead", async (tool, args) => {
@@ -35,4 +36,10 @@ test("get_metrics doesn't take a period before 1970 for one in the future", asyn
   const { errorKind, text } = await new HomeLab().ask('get_metrics', { node: 'pve1', until: '5000w' });
   expect(errorKind, text).toBeUndefined();
   expect(text).not.toContain('?Z');
+});
+
+test("a timeline takes a period that has begun by the cluster's clock", async () => {
+  const lab = new HomeLab();
+  lab.dateAhead = 3 * HOUR;
+  expect((await lab.ask('get_incident_timeline', { since, until })).errorKind).toBeUndefined();
 });
