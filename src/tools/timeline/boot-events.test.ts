@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { nodeBootEvents } from './boot-events.ts';
+import { guest, task } from '../../../test/support/health-facts.ts';
+import { guestBootEvents, nodeBootEvents } from './boot-events.ts';
 
 test.each([
   [[1_000], 'abrupt'],
@@ -9,4 +10,12 @@ test.each([
   expect(nodeBootEvents({ node: 'n1', status: 'online', uptime: 100 }, { logged, crashes }, 1_100)).toMatchObject([
     { previousEnd },
   ]);
+});
+
+test.each([
+  ['during a start that failed', 1_002, 0],
+  ['minutes after it', 1_200, 1],
+])('a guest whose uptime began %s', (_, began, count) => {
+  const failed = task('vzstart', { id: '100', start: 1_000, end: 1_004, state: 'failed' });
+  expect(guestBootEvents([guest(100, { status: 'running', uptime: 2_000 - began })], 2_000, [failed])).toHaveLength(count);
 });
