@@ -4,6 +4,7 @@ import { healthChecks } from '../../../src/health/all-checks.ts';
 import { askSmall } from '../../support/ask-small-cluster.ts';
 import { newsOver } from '../../support/changes-after.ts';
 import { DAY, details, guest, HOUR, NOW } from '../../support/health-facts.ts';
+import { HomeLab, NOW as LAB_NOW } from '../../support/home-lab.ts';
 import { responsesOf } from '../../support/small-cluster.ts';
 
 const now = Math.floor(Date.now() / 1000);
@@ -72,4 +73,39 @@ test('it is announced once, and is resolved only by a start', () => {
   const left = day('stopped', true);
   expect(newsOver(own, [day('running'), left, left, day('stopped')])).toEqual([['new PVE-G37 100'], [], []]);
   expect(newsOver(own, [left, day('running')])).toEqual([['resolved PVE-G37 100']]);
+});
+
+/** pve1 crashed six hours ago, and no listed task starts VM 100. It ran from and until so many seconds ago. */
+async function checkWithoutStart(ranFrom: number, ranUntil: number, consoles: { count: number; age: number }) {
+  const lab = new HomeLab();
+  lab.addGuest(100, { status: 'stopped', config: { onboot: 0 } });
+  lab.addTask('startall', '', 6 * HOUR - 30);
+  lab.addTask('aptupdate', '', 9 * HOUR);
+  for (let at = 0; at < consoles.count; at += 1) lab.addTask('vncshell', '', consoles.age + at);
+  lab.responses['/nodes/{node}/tasks'] = lab.tasks.slice(0, 500);
+  lab.responses['/cluster/resources'] = [
+    { type: 'node', node: 'pve1', status: 'online', uptime: 6 * HOUR },
+    { type: 'qemu', node: 'pve1', vmid: 100, status: 'stopped' },
+  ];
+  lab.responses['/nodes/{node}/status'] = { uptime: 6 * HOUR };
+  const ages = Array.from({ length: 336 }, (_, at) => (335 - at) * 1_800 + 60);
+  const week = (from: number, until: number) =>
+    ages.map((age) => ({ time: LAB_NOW - age, ...(age <= from && age >= until && { cpu: 0.1 }) }));
+  lab.responses['/nodes/{node}/rrddata'] = week(8 * DAY, 0);
+  lab.responses['/nodes/{node}/qemu/{vmid}/rrddata'] = week(ranFrom, ranUntil);
+  const { findings = [], coverage } = (await lab.ask('check_health', { check: ['G37'] }, { form: 'structured' })).structured;
+  return findings.length > 0 ? 'named' : coverage;
+}
+
+const FEW = { count: 0, age: 0 };
+
+test.each([
+  ['all week until the crash', 8 * DAY, 6 * HOUR, FEW, 'named'],
+  ['only for its backup, when the node froze', 7 * HOUR, 6 * HOUR, FEW, 'complete'],
+  ['on another node after the crash', 8 * DAY, 2 * HOUR, FEW, 'complete'],
+  ['for two days, and the tasks of then are cut off', 2 * DAY, 6 * HOUR, { count: 500, age: 10 * HOUR }, 'partial'],
+  ['until yesterday, and the tasks of then are cut off', 8 * DAY, DAY, { count: 500, age: 10 * HOUR }, 'complete'],
+  ['until the crash, which is cut off too', 8 * DAY, 6 * HOUR, { count: 500, age: HOUR }, 'partial'],
+])('a guest without a listed start ran %s', async (_, from, until, consoles, expected) => {
+  expect(await checkWithoutStart(from, until, consoles)).toBe(expected);
 });
