@@ -40,3 +40,14 @@ test('a reboot is no crash, although the clock was behind at first', () => {
   const before = [task('stopall', { start: NOW - 20 }), task('aptupdate', { start: NOW - DAY })];
   expect(crashesIn([afterBoot('startall', 35, -25), ...before], NOW + 3)).toEqual([]);
 });
+
+test.each([
+  ['a reboot interrupts it', 'received interrupt', [], false],
+  ['a reboot from a console interrupts it', 'interrupted by signal', [300], false],
+  ['the reset button ends it', 'unexpected status', [], true],
+  ['it is cancelled, and other tasks follow', 'received interrupt', [900], true],
+])('`startall` waits for quorum, and %s', (_, status, consoles, isCrash) => {
+  const waiting = { ...afterBoot('startall', 30, -DAY), end: NOW - DAY + 600, status };
+  const tasks = [afterBoot('startall', 30), ...consoles.map((seconds) => afterBoot('vncshell', seconds, -DAY)), waiting];
+  expect(crashesIn(tasks, NOW)).toEqual(isCrash ? [NOW] : []);
+});
