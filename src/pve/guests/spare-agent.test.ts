@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { HomeLab, NOW } from '../../../test/support/home-lab.ts';
 import { AGENT, openWithVm, type Scene, VMID } from '../../../test/support/locked-vm.ts';
 import { createCall } from '../api/call.ts';
 import { readAgentState } from './read-agent.ts';
@@ -40,4 +41,36 @@ test('a backup that begins during a call is noticed', async () => {
   scene.lock = 'backup';
   await lab.run(lab.pass(3));
   expect((await ask()).agent).toBe('spared');
+});
+
+function labWithReplication(state: object) {
+  const lab = new HomeLab();
+  lab.nodes = ['pve1', 'pve2'];
+  lab.addGuest(100);
+  lab.responses['/cluster/replication'] = [{ id: '100-0', guest: 100, target: 'pve2' }];
+  lab.responses['/nodes/{node}/replication'] = [{ id: '100-0', guest: 100, target: 'pve2', ...state }];
+  const wasSent = async (part: string) =>
+    (await lab.ask('get_guest_network', { vmid: 100 })).sent.some(({ path }) => path.includes(part));
+  return { lab, wasSent };
+}
+
+test.each([
+  ['has just begun', { pid: 7, last_try: NOW - 5 }, false],
+  ['has been copying for an hour', { pid: 7, last_try: NOW - 3_600 }, true],
+  ['has just ended', { last_try: NOW - 5 }, true],
+  ['of another VM has just begun', { guest: 101, pid: 7, last_try: NOW - 5 }, true],
+])('a replication %s', async (_, state, isAsked) => {
+  expect(await labWithReplication(state).wasSent('/agent/')).toBe(isAsked);
+});
+
+test("the agent is asked if the replications can't be read", async () => {
+  const { lab, wasSent } = labWithReplication({ pid: 7, last_try: NOW - 5 });
+  lab.fails = ({ path }) => (path === '/nodes/pve1/replication' ? { status: 500, reason: 'broken' } : undefined);
+  expect(await wasSent('/agent/')).toBe(true);
+});
+
+test("without quorum, the node isn't asked for its replications, which would wait for a lock", async () => {
+  const { lab, wasSent } = labWithReplication({});
+  lab.responses['/cluster/ha/status/current'] = [{ type: 'quorum', id: 'quorum', quorate: 0 }];
+  expect([await wasSent('/pve1/replication'), await wasSent('/agent/')]).toEqual([false, true]);
 });
