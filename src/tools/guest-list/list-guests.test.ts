@@ -153,7 +153,7 @@ describe('list_guests', () => {
     // The images of snap packages are always 100% full, so they are left out.
     expect(rows.find((r) => r['vmid'] === '100')).toMatchObject({ mount: '/', used: '61%' });
     expect(text).toMatch(
-      /agent not responding: 113, 122; agent not asked during a backup, snapshot or clone: 116; no agent: 101, 112, 115, 121; paused or suspended: 102, 114, 125/,
+      /agent not responding: 113, 122; agent not asked during a backup, snapshot, clone or replication: 116; no agent: 101, 112, 115, 121; paused or suspended: 102, 114, 125/,
     );
     expect(tableOf((await h.call('list_guests', { sort: 'disk', node: 'pve2' })).text).map((r) => r['node'])).not.toContain(
       'pve1',
