@@ -224,3 +224,15 @@ test.each([
   expect(isError).toBeFalsy();
   expect(linesOf(text, 'Note').filter((note) => note.includes('rotated'))).toEqual(reach ? [expect.stringMatching(reach)] : []);
 });
+
+test.each([false, true])(
+  "the node's release, on which the lines' priorities depend, is a gap if it is unread: %s",
+  async (fails) => {
+    const lab = new HomeLab();
+    lab.privileges.push('Sys.Syslog');
+    lab.fails = ({ path }) => (fails && path === '/nodes/pve1/version' ? { status: 500, reason: 'broken' } : undefined);
+    const { structured, sent } = await lab.ask('get_node_log', { node: 'pve1' }, { form: 'structured' });
+    expect(structured.coverage).toBe(fails ? 'partial' : 'complete');
+    expect(sent.filter(({ path }) => path === '/nodes/pve1/version')).toHaveLength(1);
+  },
+);
