@@ -62,7 +62,8 @@ test.each([
 
 test.each([
   ['list_nodes', {}, 3, 2],
-  ['list_updates', {}, 3, 3],
+  // It reads each node's release, and then APT's history, to find a kernel that failed to install.
+  ['list_updates', {}, 4, 4],
   ['review_access', {}, 6, 5],
   ['review_access', { list: 'logins' }, 3, 2],
 ])('over a VPN, %s %j takes %i round trips on the first call and %i later', async (tool, args, first, later) => {
