@@ -71,6 +71,12 @@ describe('being full', () => {
       ['worse vms', 'worse vms', '', ''],
     ],
     ['is no news in an info', [[nearlyFull({ severity: 'info' })], [full({ severity: 'info' })]], ['']],
+    [
+      'is news once if only being nearly full is accepted',
+      [[nearlyFull({ accepted: true })], [full()], [nearlyFull({ accepted: true })], [full()]],
+      ['new vms', '', ''],
+    ],
+    ['is news when its acceptance ends', [[full()], [full({ accepted: true })], [full()]], ['', 'new vms']],
     ['is no news while it is accepted', [[nearlyFull({ accepted: true })], [full({ accepted: true })]], ['']],
     [
       "is not another check's write stop",

@@ -59,6 +59,15 @@ export function hasBecomeFull(finding: CurrentFinding, old: CarriedFinding, { be
 }
 
 /**
+ * Whether something that was announced as full, and was only nearly full in the last run, is full again.
+ *
+ * Limit: if its acceptance expires or is removed on that very day, that isn't announced either.
+ */
+export function isFullAgain(finding: CurrentFinding, old: CarriedFinding, { before }: PairedRuns): boolean {
+  return extentOf(finding) !== undefined && announcedExtentOf(old, before) !== undefined && old.title !== finding.title;
+}
+
+/**
  * Returns the key to save for a finding whose object is full, or was announced as full while the alarm was critical.
  *
  * @param old the same finding in the earlier run
