@@ -1,7 +1,7 @@
 /**
  * Keeps track of guest agents in the *scan*, which reads *facts* (kinds of data for the health checks) guest by guest.
  *
- * The scan skips a VM's agent while a backup, snapshot or clone of that VM is running. If VM 101 is being backed up, its agent
+ * The scan skips a VM's agent while a backup or other copy of that VM is running. If VM 101 is being backed up, its agent
  * is marked `spared`, and can be tried again once the other reads are done.
  */
 
