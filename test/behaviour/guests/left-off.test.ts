@@ -76,7 +76,7 @@ test('it is announced once, and is resolved only by a start', () => {
 });
 
 /** pve1 crashed six hours ago, and no listed task starts VM 100. It ran from and until so many seconds ago. */
-async function checkWithoutStart(ranFrom: number, ranUntil: number, consoles: { count: number; age: number }) {
+async function checkWithoutStart(ranFrom: number, ranUntil: number, consoles: { count: number; age: number }, use = {}) {
   const lab = new HomeLab();
   lab.addGuest(100, { status: 'stopped', config: { onboot: 0 } });
   lab.addTask('startall', '', 6 * HOUR - 30);
@@ -89,10 +89,10 @@ async function checkWithoutStart(ranFrom: number, ranUntil: number, consoles: { 
   ];
   lab.responses['/nodes/{node}/status'] = { uptime: 6 * HOUR };
   const ages = Array.from({ length: 336 }, (_, at) => (335 - at) * 1_800 + 60);
-  const week = (from: number, until: number) =>
-    ages.map((age) => ({ time: LAB_NOW - age, ...(age <= from && age >= until && { cpu: 0.1 }) }));
+  const week = (from: number, until: number, values = {}) =>
+    ages.map((age) => ({ time: LAB_NOW - age, ...(age <= from && age >= until && { cpu: 0.1, ...values }) }));
   lab.responses['/nodes/{node}/rrddata'] = week(8 * DAY, 0);
-  lab.responses['/nodes/{node}/qemu/{vmid}/rrddata'] = week(ranFrom, ranUntil);
+  lab.responses['/nodes/{node}/qemu/{vmid}/rrddata'] = week(ranFrom, ranUntil, use);
   const { findings = [], coverage } = (await lab.ask('check_health', { check: ['G37'] }, { form: 'structured' })).structured;
   return findings.length > 0 ? 'named' : coverage;
 }
@@ -108,4 +108,11 @@ test.each([
   ['until the crash, which is cut off too', 8 * DAY, 6 * HOUR, { count: 500, age: HOUR }, 'partial'],
 ])('a guest without a listed start ran %s', async (_, from, until, consoles, expected) => {
   expect(await checkWithoutStart(from, until, consoles)).toBe(expected);
+});
+
+test.each([
+  ['no CPU and no memory', { cpu: 0, mem: 0 }, 'complete'],
+  ['only memory', { cpu: 0, mem: 2 ** 24 }, 'named'],
+])('a guest without a listed start used %s until the crash', async (_, use, expected) => {
+  expect(await checkWithoutStart(8 * DAY, 6 * HOUR, FEW, use)).toBe(expected);
 });
