@@ -76,6 +76,11 @@ describe('being full', () => {
       [[nearlyFull({ accepted: true })], [full()], [nearlyFull({ accepted: true })], [full()]],
       ['new vms', '', ''],
     ],
+    [
+      'is news again after being nearly full was newly accepted',
+      [[full()], { findings: [nearlyFull({ accepted: true, acceptedBy: 'k' })], entries: [{ key: 'k', text: '' }] }, [full()]],
+      ['accepted vms', 'new vms'],
+    ],
     ['is news when its acceptance ends', [[full()], [full({ accepted: true })], [full()]], ['', 'new vms']],
     ['is no news while it is accepted', [[nearlyFull({ accepted: true })], [full({ accepted: true })]], ['']],
     [
