@@ -1,5 +1,6 @@
 /** A backup in stop mode that can't start a container again. Its task succeeds, and only its log shows the error. */
 import { expect, test } from 'vitest';
+import { MAX_BACKUP_LINES } from '../../../src/pve/backups/read-backup-log.ts';
 import { DAY, HOUR, HomeLab, NOW } from '../../support/home-lab.ts';
 
 const ERROR = 'Device /dev/dri/card0 does not exist';
@@ -81,4 +82,17 @@ test('the timeline quotes the error, also without the journal', async () => {
   }));
   const { events } = (await lab.ask('get_incident_timeline', { since: '20h' }, { form: 'structured' })).structured;
   expect(events.filter(({ source }) => source === 'guest')).toMatchObject([{ vmid: 200, what: expect.stringContaining(ERROR) }]);
+});
+
+test('a run that failed at it before its last start is not blamed', async () => {
+  const lab = labAfter([FAILED]);
+  lab.tasks.find(({ type }) => type === 'vzdump').endtime = NOW - HOUR;
+  lab.addTask('vzstart', 200, 2 * HOUR);
+  lab.responses['/nodes/{node}/tasks'] = lab.tasks;
+  expect((await check(lab)).findings).toMatchObject([{ severity: 'warning' }]);
+});
+
+test("a log that was read only up to before the container's end is a gap", async () => {
+  const { coverage } = await check(labAfter([[...Array(MAX_BACKUP_LINES).fill('INFO: copying'), ...FAILED]]));
+  expect(coverage).toBe('partial');
 });
