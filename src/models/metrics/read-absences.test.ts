@@ -23,3 +23,15 @@ test.each([
   const { data } = await readAbsences(call, mergeStorages(inventory, []), inventory);
   expect(isOftenAway(data, 'nas')).toBe(isUsual);
 });
+
+test.each([
+  [10, false],
+  [80, true],
+])('a node whose history begins at point %i of 112 is new: %s', async (first, isOfNewNode) => {
+  const inventory = parseInventory([
+    { type: 'node', node: 'n1', status: 'online', maxmem: 1 },
+    { type: 'storage', node: 'n1', storage: 'nas', status: 'unknown' },
+  ]);
+  const call = stubCall((path) => history((index) => index >= first && (index < 108 || !path.includes('/storage/'))));
+  expect((await readAbsences(call, mergeStorages(inventory, []), inventory)).data).toMatchObject([{ isOfNewNode }]);
+});

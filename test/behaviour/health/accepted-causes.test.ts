@@ -51,3 +51,11 @@ test("the pool stays accepted while the disks can't be read", async () => {
   lab.fails = ({ path }) => (path.endsWith('/disks/list') ? { status: 500, reason: 'broken' } : undefined);
   expect(await raisesPool(lab, 'check_health')).toBe(false);
 });
+
+test("the pool stays accepted while only its own node's disks can't be read", async () => {
+  const lab = labWith({ health: 'FAILED' });
+  lab.nodes = ['pve1', 'pve2'];
+  lab.fails = ({ path }) => (path === '/nodes/pve1/disks/list' ? { status: 500, reason: 'broken' } : undefined);
+  const { findings } = (await lab.ask('check_health', {}, { form: 'structured' })).structured;
+  expect(findings.filter(({ id }) => id === 'PVE-D03').flatMap(({ on }) => on)).toEqual(['pve2 tank']);
+});
