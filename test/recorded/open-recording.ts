@@ -14,6 +14,8 @@ export interface RecordingOptions {
   readonly refusesPreview?: boolean;
   /** Adds the recorded backup server behind the office's storage `pbs`. */
   readonly hasBackupServer?: boolean;
+  /** Sets the clock this many hours after the recording, as if nothing had happened since. */
+  readonly hoursLater?: number;
 }
 
 export interface OpenRecording extends Pick<Harness, 'runtime' | 'session' | 'call' | 'close'> {
@@ -25,7 +27,7 @@ export interface OpenRecording extends Pick<Harness, 'runtime' | 'session' | 'ca
 
 /** Opens a recorded cluster in this process, with an empty cache and the clock stopped at the time of the recording. */
 export function openRecording(role: RecordedRole, options: RecordingOptions = {}): OpenRecording {
-  const now = (): number => clusterOf(role).at * 1000;
+  const now = (): number => (clusterOf(role).at + (options.hoursLater ?? 0) * 3_600) * 1000;
   const requests: string[] = [];
   const missing: string[] = [];
   const open: OpenSender = () => ({
