@@ -37,9 +37,9 @@ test('a storage has the colour of its finding, or of that of its file system, an
 
 const Backups = {
   guests: columns(
-    { vmid: 100, today: 'none', days: 'nn' },
-    { vmid: 101, today: 'old', days: 'fo' },
-    { vmid: 102, today: 'fresh', state: 'incomplete', days: 'bb' },
+    { vmid: 100, group: 'none', days: 'nn' },
+    { vmid: 101, group: 'old', days: 'fo' },
+    { vmid: 102, group: 'incomplete', days: 'bb' },
   ),
 };
 
@@ -65,7 +65,7 @@ test.each([
 });
 
 test('of thousands of guests without a backup, only those with an alarm are coloured', () => {
-  const guests = columns(...Array.from({ length: 100 }, (_, vmid) => ({ vmid, node: 'pve1', today: 'none' })));
+  const guests = columns(...Array.from({ length: 100 }, (_, vmid) => ({ vmid, node: 'pve1', group: 'none' })));
   const Health = healthWith({ gauge: 'backup', vmids: ['0'], severity: 'warning' });
   const paths = visible(drawnAt('', { Backups: { guests }, Health }), 'path');
   const squares = paths.slice(1).map((path) => [coloursOf(path, 'path')[0], String(path.attributes['d']).split('M').length - 1]);

@@ -4,18 +4,18 @@ import { type Child, toHtml, toText } from './tree.ts';
 import { viewAt } from './views.ts';
 
 test.each([
-  ['covered', 'bb', []],
+  ['fresh', 'bb', []],
   ['incomplete', 'bb', ['backed-up incomplete']],
   ['no-job', 'bo', []],
 ])('the legend explains the marks of a guest that is %s', (state, days, extraSamples) => {
-  const drawn = drawnAt('backups', { Backups: { guests: columns({ vmid: 100, state, days }) } });
+  const drawn = drawnAt('backups', { Backups: { guests: columns({ vmid: 100, group: state, days }) } });
   const samples = toHtml(visible(drawn, 'i')).match(/(?<=class="swatch )[^"]+/g);
   expect(samples).toEqual(['backed-up', 'still-fresh', 'old', 'none', 'unseen', ...extraSamples]);
   expect(toText(drawn).includes('grey marks raise no alarm')).toBe(state === 'no-job');
 });
 
-const FRESH = { node: 'pve1', state: 'covered', today: 'fresh', days: 'bb' };
-const NO_JOB = { ...FRESH, state: 'no-job', today: 'none', days: 'nn' };
+const FRESH = { node: 'pve1', can_restore: 'yes', group: 'fresh', today: 'fresh', days: 'bb' };
+const NO_JOB = { ...FRESH, can_restore: 'no', group: 'no-job', today: 'none', days: 'nn' };
 const many = (length: number, guest: object, first = 1_000) =>
   Array.from({ length }, (_, index) => ({ ...guest, vmid: first + index }));
 const alarmsOn = (...findings: readonly (readonly [vmid: number, severity: string])[]) => ({
@@ -27,14 +27,14 @@ test.each([
   [3, 6],
   [800, 3],
 ])('among %i other guests, those in trouble are named first', (freshCount, namedCount) => {
-  const overdue = { ...FRESH, state: 'stale', today: 'old', days: 'oo' };
+  const overdue = { ...FRESH, group: 'old', today: 'old', days: 'oo' };
   const guests = columns(...many(freshCount, FRESH), { ...NO_JOB, vmid: 1 }, { ...FRESH, vmid: 2 }, { ...overdue, vmid: 3 });
   const named = namedIn(drawnAt('backups', { Backups: { guests }, Health: alarmsOn([2, 'warning'], [3, 'critical']) }));
   expect([named.slice(0, 3), named.length]).toEqual([['3', '2', '1'], namedCount]);
 });
 
 test('a large group hides neither its alarms nor another group, and counts what it leaves out', () => {
-  const guests = columns(...many(400, NO_JOB), { ...FRESH, state: 'doubtful', vmid: 1 });
+  const guests = columns(...many(400, NO_JOB), { ...FRESH, group: 'doubtful', vmid: 1 });
   const drawn = drawnAt('backups', { Backups: { guests }, Health: alarmsOn([1_399, 'warning']) });
   const named = namedIn(drawn);
   expect([named[0], named.at(-1), named.length]).toEqual(['1399', '1', 16]);
@@ -53,8 +53,8 @@ test("a job's next run is right while the backups are still loading", () => {
   expect(toText(visible(drawn, 'td').at(-1))).toBe('in 3 h');
 });
 
-test('each day tells its date in UTC and what happened, and today gives the reason', () => {
-  const guest = { ...FRESH, vmid: 100, days: '?bfo', days_verified: '-v--', days_copies: '0200', reason: 'job failed' };
+test('each day tells its date in UTC and what happened, and today gives the catches', () => {
+  const guest = { ...FRESH, vmid: 100, days: '?bfo', days_verified: '-v--', days_copies: '0200', catches: ['job failed'] };
   const drawn = drawnAt('backups', { Backups: { as_of: '2027-01-02T23:59:00Z', guests: columns(guest) } });
   expect(visible(drawn, 'i').flatMap(({ attributes }) => attributes['aria-label'] ?? [])).toEqual([
     '100, 30 Dec: not known',
@@ -81,7 +81,7 @@ test.each([
   ['covers only some guests', SOME_GUESTS, ['1', '2'], 'day-strip unrated'],
 ])('if the health check %s, a guest without a backup or an alarm is ranked and coloured so', (_, health, order, level) => {
   const guests = columns(
-    { ...FRESH, vmid: 1, state: 'no-usable-backup-found', today: 'none', days: 'nn' },
+    { ...FRESH, vmid: 1, can_restore: 'no', group: 'none', today: 'none', days: 'nn' },
     { ...FRESH, vmid: 2 },
   );
   const drawn = drawnAt('backups', { Backups: { guests }, Health: { ...alarmsOn([2, 'warning']), ...health } });
@@ -104,17 +104,17 @@ test('without an answer from the health check, nothing is grey', () => {
 });
 
 test("an incomplete health check leaves the squares of guests that can't be seen hatched", () => {
-  const guests = columns(...many(80, FRESH), { ...FRESH, vmid: 1, state: 'hidden', today: 'unseen' });
+  const guests = columns(...many(80, FRESH), { ...FRESH, vmid: 1, can_restore: 'unknown', group: 'unseen', today: 'unseen' });
   const paths = visible(drawnAt('backups', { Backups: { guests }, Health: UNREAD }), 'path');
   expect(paths.map(({ attributes }) => String(attributes['class']).split(' ')[0])).toEqual(['fresh-squares', 'unseen-squares']);
 });
 
 test('failed runs are counted in the title and explained in the legend, and an overdue guest stays overdue', () => {
   const failed = { ...FRESH, failure: 'last run failed', days_failed: ['1970-01-01: locked'] };
-  const guests = columns({ ...failed, vmid: 1 }, { ...failed, vmid: 2, state: 'stale', today: 'old' }, { ...FRESH, vmid: 3 });
+  const guests = columns({ ...failed, vmid: 1 }, { ...failed, vmid: 2, group: 'old', today: 'old' }, { ...FRESH, vmid: 3 });
   const drawn = drawnAt('backups', { Backups: { guests } });
   expect(toText(visible(drawn, 'h1'))).toContain('failed for 2 guests');
   expect(toHtml(drawn)).toContain('class="swatch failed"');
   const groups = visible(drawn, 'tr').filter(({ attributes }) => attributes['class'] === 'group');
-  expect(groups.map(toText)).toEqual(['Overdue 1', 'Fresh, but a run failed 1', 'Fresh 1']);
+  expect(groups.map(toText)).toEqual(['Yes: backups overdue 1', 'Yes: fresh, but a run failed 1', 'Yes: fresh 1']);
 });

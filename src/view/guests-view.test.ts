@@ -18,12 +18,12 @@ function columnOf(heading: string, answers: Readonly<Record<string, Answer>>): r
   return lines.map((cells) => cells[headings.indexOf(heading)] ?? '');
 }
 
-test('a guest shows its type, uptime and last backup, and "none found" only on the word of the backup check', () => {
+test('a guest shows its type, uptime and verdict, and "No" only on the word of the backup check', () => {
   const guests = [100, 101, 102, 103].map((vmid) => ({ vmid, type: vmid === 100 ? 'lxc' : 'qemu', uptime_s: 7_200 }));
   const backups = [
-    { vmid: 100, today: 'fresh', last_backup: '2026-12-25T03:00:00Z' },
-    { vmid: 101, today: 'none' },
-    { vmid: 102, today: 'unseen' },
+    { vmid: 100, can_restore: 'yes', group: 'fresh', restore_point: '2026-12-25T03:00:00Z' },
+    { vmid: 101, can_restore: 'no', group: 'none' },
+    { vmid: 102, can_restore: 'unknown', group: 'unseen', catches: ['a', 'b'] },
   ];
   const answers = {
     Guests: { guests: columns(...guests) },
@@ -31,7 +31,12 @@ test('a guest shows its type, uptime and last backup, and "none found" only on t
   };
   expect(columnOf('Type', answers)).toEqual(['CT', 'VM', 'VM', 'VM']);
   expect(columnOf('Uptime', answers)[0]).toBe('2 h');
-  expect(columnOf('Last backup', answers)).toEqual(['5 h ago', 'none found', 'not known', 'not known']);
+  expect(columnOf('Can I restore it?', answers)).toEqual([
+    'Yes: fresh 5 h old',
+    'No: no usable backup found',
+    "Can't tell: backups can't be confirmed a; b",
+    'Not checked',
+  ]);
 });
 
 test("the host's view of a VM's memory is marked, and doesn't make it the busiest", () => {

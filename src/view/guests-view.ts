@@ -18,7 +18,8 @@ import {
   texts,
   time,
 } from './answers.ts';
-import { backupLevel, backupStatesQuestion, hasNoBackup, otherBestCopy } from './backup-map.ts';
+import { backupLevel } from './backup-groups.ts';
+import { backupStatesQuestion } from './backup-map.ts';
 import { muted, mutedLine } from './elements.ts';
 import { severityMark } from './findings.ts';
 import { age, count, trueFirst } from './format.ts';
@@ -36,6 +37,7 @@ import {
   type ViewContext,
 } from './parts.ts';
 import { HEALTH_QUESTIONS, severityOf } from './problems.ts';
+import { catchesText, RESTORE_QUESTION, restorePointAge, verdictWords } from './restore-verdict.ts';
 import { type Column, formatted, percent, table, usageBarColumns } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
 
@@ -129,7 +131,7 @@ function drawMatches(context: ViewContext, replies: Replies, { choice, hasAddres
         ['Node', (row) => text(row, 'node'), choice.sort === 'node' ? 'own-line.node' : 'from-medium'],
         ['State', (row) => [text(row, 'status'), lockLabel(row, alarms)]],
         ['Uptime', (row) => formatted(row, 'uptime_s', age), 'number'],
-        ['Last backup', lastBackupCell(replies['Backups'], alarms), 'number'],
+        [RESTORE_QUESTION, restoreCell(replies['Backups'], alarms), 'own-line.restore'],
         ...(hasAddresses ? addressColumns(addresses) : usageColumns(alarms)),
         ['Findings', (row) => findingsCell(findingsOf(row)), 'wraps'],
       ],
@@ -193,23 +195,18 @@ function isOff(guest: Row): boolean {
 }
 
 /**
- * Returns the function that draws a guest's cell. A guest that the answer leaves out, as on a large cluster, shows "not
- * known".
+ * Returns the function that draws a guest's cell. A guest that the answer leaves out, as on a large cluster, shows "Not
+ * checked".
  */
-function lastBackupCell(reply: Reply, alarms: Alarms): (guest: Row) => Child {
+function restoreCell(reply: Reply, alarms: Alarms): (guest: Row) => Child {
   const answer = answerOf(reply);
   const byVmid = new Map(rows(answer, 'guests').map((row) => [row['vmid'], row]));
   return (guest) => {
     if (reply === undefined || guest['status'] === 'template') return undefined;
     const row = byVmid.get(guest['vmid']) ?? {};
-    const now = time(answer ?? {}, 'as_of') ?? 0;
-    const [lastBackup, best] = [time(row, 'last_backup'), otherBestCopy(row, now)];
-    const level = { class: backupLevel(alarms, row) };
-    const noBackup = hasNoBackup(row) ? h('span', level, 'none found') : muted('not known');
-    return [
-      lastBackup === undefined ? noBackup : h('span', level, `${age(now - lastBackup)} ago`),
-      best !== undefined && h('div.muted', { title: best }, `best: ${age(now - (time(row, 'best_copy') ?? now))}`),
-    ];
+    const age = restorePointAge(row, time(answer ?? {}, 'as_of') ?? 0);
+    const details = [age && `${age} old`, catchesText(row)].filter(Boolean).join(' · ');
+    return [h('span', { class: backupLevel(alarms, row) }, verdictWords(row)), ' ', muted(details)];
   };
 }
 

@@ -1,46 +1,41 @@
 import { expect, test } from 'vitest';
-import { backupHeading, groupByKind, otherBestCopy } from './backup-map.ts';
+import { columns } from '../../test/support/drawn.ts';
+import { backupHeading, groupByVerdict, verdictWords } from './restore-verdict.ts';
+
+const YES = { can_restore: 'yes', group: 'fresh', today: 'fresh' };
+const OLD = { can_restore: 'yes', group: 'old', today: 'old' };
+const [PARTLY, NO, UNKNOWN] = [{ can_restore: 'partly' }, { can_restore: 'no' }, { can_restore: 'unknown' }];
 
 test.each([
-  ['task-logs', 'fresh', true],
-  ['task-logs', 'old', false],
-  ['task-logs', 'unseen', false],
-  ['storage-list', 'fresh', false],
-])('the heading names the logs if good news rests on them: %s, %s', (source, today, isNamed) => {
-  const guests = { source: [source, 'backup-server'], state: ['covered', 'covered'], today: [today, 'fresh'] };
-  expect(backupHeading({ guests }).includes('task logs')).toBe(isNamed);
-});
-
-test.each([
-  ['covered', 'fresh'],
-  ['incomplete', 'incomplete'],
-  ['doubtful', 'doubtful'],
-  ['no-job', 'fresh-without-job'],
-  ['stale', 'old'],
-])('a guest with a fresh backup that is %s is drawn as %s', (state, kind) => {
-  expect(groupByKind([{ today: 'fresh', state }]).map(([group]) => group.kind)).toEqual([kind]);
-});
-
-test('the heading accounts for every guest', () => {
-  const guests = {
-    vmid: [100, 101, 102, 103],
-    state: ['covered', 'no-job', 'stale', 'hidden'],
-    today: ['fresh', 'none', 'old', 'unseen'],
-  };
-  expect(backupHeading({ guests })).toBe("1 of 4 guests has a fresh backup; 1 can't be confirmed.");
+  [[YES, YES], 'All 2 guests can be restored.'],
+  [[YES], '1 guest can be restored.'],
+  [[{ ...YES, source: 'task-logs' }, YES], 'All 2 guests can be restored, according to the task logs.'],
+  [[OLD, YES], 'All 2 guests can be restored, 1 of them only from an old backup.'],
+  [[UNKNOWN, UNKNOWN], "Can't tell whether 2 guests can be restored."],
+  [[NO, UNKNOWN], "1 of 2 guests can't be restored; can't tell whether 1 can be restored."],
+  [
+    [YES, PARTLY, NO, UNKNOWN],
+    "1 of 4 guests can be restored; 1 can be restored only partly; 1 can't be restored; can't tell whether 1 can be restored.",
+  ],
+])('the heading accounts for every guest: %j', (guests, heading) => {
+  expect(backupHeading({ guests: columns(...guests) })).toBe(heading);
 });
 
 test.each([
-  ['doubtful', 'unseen', 'unknown', 'doubtful'],
-  ['doubtful', 'old', 'yes', 'doubtful'],
-  ['covered', 'fresh', 'unknown', 'doubtful'],
-  ['covered', 'fresh', 'partly', 'incomplete'],
-])('a guest whose verdicts are %s, %s and %s is drawn as %s', (state, today, verdict, kind) => {
-  expect(groupByKind([{ state, today, can_restore: verdict }]).map(([group]) => group.kind)).toEqual([kind]);
+  [{ can_restore: 'unknown', group: 'doubtful', state: 'covered', today: 'fresh' }, "Can't tell: recent backups in doubt"],
+  [{ ...YES, failure: 'last run failed' }, 'Yes: fresh, but a run failed'],
+  [{ can_restore: 'yes', state: 'template', today: 'old' }, 'Yes'],
+  [{ vmid: 100 }, 'Not checked'],
+])('the words follow the verdict and the group alone: %j', (row, words) => {
+  expect(verdictWords(row)).toBe(words);
 });
 
-test('the doubt about an old backup stays beside it', () => {
-  const row = { last_backup: '2026-01-01T00:00:00Z', best_copy: '2026-01-01T00:00:00Z', best_copy_on: 'pbs' };
-  const texts = ['doubtful', 'yes'].map((verified) => otherBestCopy({ ...row, best_copy_verified: verified }, 2e9));
-  expect(texts).toEqual([expect.stringContaining('in doubt'), undefined]);
+test('a group never mixes verdicts, and the worst verdict comes last', () => {
+  const guests = [{ ...NO, group: 'no-job' }, OLD, { ...UNKNOWN, group: 'no-job' }, YES, { ...YES }];
+  expect(groupByVerdict(guests).map(({ words, guests: { length } }) => `${words} ${length}`)).toEqual([
+    'Yes: fresh 2',
+    'Yes: backups overdue 1',
+    "Can't tell: in no enabled job 1",
+    'No: in no enabled job 1',
+  ]);
 });

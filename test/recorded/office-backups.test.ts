@@ -1,6 +1,6 @@
 /** The backups of the recorded cluster "office". */
 import { describe, expect, it } from 'vitest';
-import { backupHeading } from '../../src/view/backup-map.ts';
+import { backupHeading } from '../../src/view/restore-verdict.ts';
 import { openOffice } from './office.ts';
 
 async function ask(token: Parameters<typeof openOffice>[0], tool: string, args: Record<string, unknown> = {}) {
@@ -49,9 +49,9 @@ it("the view doesn't count backups that a token can't see as missing", async () 
   const office = await openOffice('two');
   const { viewData: whole = {} } = await office.call(
     'check_backup_coverage',
-    { fields: ['vmid', 'state', 'today'] },
+    { fields: ['vmid', 'can_restore'] },
     { withViewData: true },
   );
   await office.close();
-  expect(backupHeading(whole)).toBe("The backups of 2 guests can't be confirmed.");
+  expect(backupHeading(whole)).toBe("Can't tell whether 2 guests can be restored.");
 });

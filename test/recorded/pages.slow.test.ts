@@ -3,6 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { callForViewData } from '../../src/server/serve-view.ts';
 import { toText } from '../../src/view/tree.ts';
 import { askAndDraw, daysIn, lineOf, linksIn, partNamed, visible } from '../support/drawn.ts';
+import { expectSameVerdicts } from '../support/drawn-verdicts.ts';
 import { openRecording } from './open-recording.ts';
 import type { RecordedRole } from './recording-set.ts';
 
@@ -54,4 +55,15 @@ test("the charts of the node that is down date their last values, and give no mo
   const page = await pageOf('audit', 'metrics/node/pve3');
   expect(visible(page, 'b').map(toText)).toContain('4.8% (6.3 h ago)');
   expect([toText(page).includes('Node pve3 is offline'), toText(page).includes('Next:')]).toEqual([true, false]);
+});
+
+test.each([
+  ['mill', 'morning', 0],
+  ['mill', 'evening', 14],
+  ['office-audit', 'evening', 0],
+  ['office-audit', 'morning', 12],
+] as const)("the pages about the backups of %s have the tool's verdicts and counts in the %s", async (role, _, hoursLater) => {
+  const { runtime, close } = openRecording(role, { hoursLater, hasBackupServer: role === 'office-audit' });
+  onTestFinished(close);
+  await expectSameVerdicts(runtime);
 });

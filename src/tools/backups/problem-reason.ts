@@ -26,9 +26,14 @@ import { said } from '../common/first-lines.ts';
  * @param now seconds since the epoch
  */
 export function backupProblemReason(coverage: GuestCoverage, now: number): string | undefined {
+  return listProblemReasons(coverage, now).join('; ') || undefined;
+}
+
+/** The clauses of `backupProblemReason`. */
+export function listProblemReasons(coverage: GuestCoverage, now: number): readonly string[] {
   // A failure counts from the first morning, while the backup before it is still fresh.
   const [restoreCatch] = coverage.canRestore === 'unknown' && coverage.toRestore ? listRestoreCatches(coverage, now) : [];
-  return unique(said([lastFailureText(coverage), findOtherReason(coverage), restoreCatch])).join('; ') || undefined;
+  return unique(said([lastFailureText(coverage), findOtherReason(coverage), restoreCatch]));
 }
 
 function findOtherReason(coverage: GuestCoverage): string | undefined {

@@ -129,7 +129,7 @@ test('a guest has the same best copy on every page, and in the card', async () =
     lineOf(await drawn('backups'), 101),
     drawCard(LIVE_PAGE, { card: 'backups', answer }, false),
   ];
-  for (const view of views) expect(toHtml(view)).toContain(`best copy: ${age} old, in ${place}, not verified`);
+  for (const view of views) expect(toHtml(view)).toContain(`best copy is ${age} old, in ${place}`);
 });
 
 test('a guest for which no backup was found has that verdict on each day, with the doubt', async () => {
