@@ -93,7 +93,7 @@ export function foldReports(candidates: readonly Candidate[]): readonly Candidat
   );
 }
 
-/** Keeps a report's key lines, and counts the others in `related` of the first. */
+/** Keeps a report's key lines, and puts the others into `related` of the first. */
 function foldReport(report: NonEmptyCandidates): readonly Candidate[] {
   const [lead = report[0], ...others] = withMostSevere(pickKeyLines(report), report);
   const kept = [lead, ...others];
@@ -103,7 +103,7 @@ function foldReport(report: NonEmptyCandidates): readonly Candidate[] {
   const isUnrelated = ({ group, bucket }: Candidate): boolean =>
     bucket.template.tone !== 'detail' &&
     (group.last > end + HOUR || isProblemOfOtherGuest(group, kept) || isErrorOfOtherPart(group, kept));
-  const related = countLines(remaining.filter((candidate) => !isUnrelated(candidate)).map(({ group }) => group));
+  const related = remaining.filter((candidate) => !isUnrelated(candidate)).map(({ group }) => group);
   return [{ ...lead, group: { ...lead.group, related } }, ...others, ...remaining.filter(isUnrelated)];
 }
 

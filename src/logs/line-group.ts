@@ -73,7 +73,7 @@ export function toLineGroup(buckets: Buckets, whyShown: WhyShown, vmid: number |
     fault: fault?.kind,
     names: namesIn(quote?.text ?? ''),
     alike: [],
-    related: 0,
+    related: [],
   };
 }
 

@@ -210,7 +210,7 @@ describe('folding and order', () => {
       (line): Row => [500, `kernel: ${line}`],
     );
     const { unusual } = digest([500, 'kernel: INFO: task sync:44 blocked for more than 120 seconds.'], ...trace);
-    expect(unusual).toMatchObject([{ fault: 'hang', related: 4 }]);
+    expect(unusual).toMatchObject([{ fault: 'hang', related: { length: 4 } }]);
   });
 
   test('the cause leads, and its effects leave room for a second incident', () => {

@@ -50,5 +50,5 @@ test('the counters of a memory dump belong to its report', () => {
     [500, 'kernel: active_anon:1 inactive_anon:2 isolated_anon:3 dirty:0', 4],
     [500, 'kernel: Out of memory: Killed process 77 (x)', 3],
   ]);
-  expect(unusual).toMatchObject([{ fault: 'host-oom', related: 1 }]);
+  expect(unusual).toMatchObject([{ fault: 'host-oom', related: [{ count: 1 }] }]);
 });
