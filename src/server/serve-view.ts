@@ -92,8 +92,12 @@ export interface ViewServer {
   close(): Promise<void>;
 }
 
-/** Serves the view on loopback, at a URL containing a random key generated for each run. */
-export async function serveView(runtime: Runtime, port: number): Promise<ViewServer> {
+/**
+ * Serves the view on loopback, at a URL containing a random key generated for each run.
+ *
+ * @param proxmoxUrl where the links to Proxmox VE lead. Without it, there are none.
+ */
+export async function serveView(runtime: Runtime, port: number, proxmoxUrl?: string): Promise<ViewServer> {
   const secretPath = randomBytes(24).toString('base64url');
   let oneTimePath: string | undefined = randomBytes(24).toString('base64url');
 
@@ -110,7 +114,7 @@ export async function serveView(runtime: Runtime, port: number): Promise<ViewSer
     // The page's calls go to an address that is relative to its own, so it needs the slash.
     if (method === 'GET' && url === `/${secretPath}`) return redirect(response, `/${secretPath}/`);
     if (method === 'GET' && url === `/${secretPath}/`)
-      return send(response, 200, 'text/html', livePage(await readSubject(runtime)));
+      return send(response, 200, 'text/html', livePage(await readSubject(runtime), proxmoxUrl));
     if (method === 'POST' && url === `/${secretPath}/call`) return handleCall(runtime, request, response);
     return send(response, 404, 'text/plain', NOT_FOUND);
   }
