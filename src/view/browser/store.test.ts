@@ -112,8 +112,8 @@ test("a page doesn't show a timeout's advice for a model, but says if its own se
   const fetching = vi.spyOn(globalThis, 'fetch').mockRejectedValue(new Error('refused'));
   onTestFinished(() => fetching.mockRestore());
   fetching.mockResolvedValueOnce(Response.json({ error: 'Next: Use check_health', kind: 'timeout' }));
-  expect(await askServer(GUESTS.Guests)).toEqual({ error: expect.not.stringContaining('check_health') });
-  expect(await askServer(GUESTS.Guests)).toEqual({
+  expect(await askServer(systemClock, GUESTS.Guests)).toEqual({ error: expect.not.stringContaining('check_health') });
+  expect(await askServer(systemClock, GUESTS.Guests)).toEqual({
     error: expect.stringContaining('Run the view command again'),
     kind: NOT_DELIVERED,
   });

@@ -42,6 +42,16 @@ describe('a page that is left open', { timeout: PATIENCE_MS }, () => {
 
   const isOutdated = (page: Page) => page.isVisible('.outdated');
 
+  test('gives up on a server that hangs, and says so', async () => {
+    const { page } = await openOverview();
+    await page.route('**/call', () => undefined);
+    await page.click('[data-again]');
+    expect(await page.textContent('[role=status]')).toContain('Refreshing');
+    await page.clock.fastForward('02:00');
+    await expect.poll(() => page.textContent('[role=status]'), { timeout: 20_000 }).toContain("doesn't respond");
+    expect(await isOutdated(page)).toBe(true);
+  });
+
   test('shows an outage and its end, and asks nothing by itself', async () => {
     const { page, faults, asked, pass, go } = await openOverview();
     const usualTitle = await page.textContent('h1');
