@@ -1,5 +1,6 @@
 /** Charts over time that stay sharp at any width. */
 import { nice, ticks } from 'd3-array';
+import { DAY } from '../util/time/durations.ts';
 import { lengthOf, type Period } from '../util/time/period.ts';
 import { shortPeriod } from './format.ts';
 import { axisPosition, timeAxis, timeGrid } from './time-axis.ts';
@@ -18,6 +19,9 @@ interface Frame {
   readonly readouts: readonly Readout[];
 }
 
+/** A little more than a month's chart. */
+const MAX_LENGTH_WITHOUT_YEAR = 60 * DAY;
+
 function middleOf({ from, to }: Period): number {
   return (from + to) / 2;
 }
@@ -27,10 +31,11 @@ function middleOf({ from, to }: Period): number {
  * slider over its readouts, which begins at the newest.
  */
 export function withChartFrame({ label, height, period, readouts }: Frame, ...drawing: readonly Child[]): Element {
+  const hasYear = lengthOf(period) > MAX_LENGTH_WITHOUT_YEAR;
   const positionedReadouts = readouts
     .toSorted((a, b) => a.from - b.from)
-    .map((readout) => [axisPosition(period, middleOf(readout)), `${shortPeriod(readout)} · ${readout.words}`]);
-  const pointer = h('svg.pointer', h('line', { y2: '100%' }), h('text', { y: -4 }));
+    .map((readout) => [axisPosition(period, middleOf(readout)), `${shortPeriod(readout, hasYear)} · ${readout.words}`]);
+  const pointer = h('svg.pointer', h('line', { y2: '100%' }));
   const last = readouts.length - 1;
   const asSlider = { role: 'slider', tabindex: 0, 'aria-label': label, 'aria-valuemax': last, 'aria-valuenow': last };
   return h(
@@ -38,6 +43,7 @@ export function withChartFrame({ label, height, period, readouts }: Frame, ...dr
     { ...asSlider, 'data-readouts': JSON.stringify(positionedReadouts) },
     h('svg', { ...ARIA_HIDDEN, width: '100%', height }, timeGrid(period), drawing, pointer),
     timeAxis(period),
+    h('p.readout', ARIA_HIDDEN),
   );
 }
 

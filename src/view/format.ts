@@ -51,8 +51,9 @@ export function shortTime(epochSeconds: number, hasSeconds = false): string {
 }
 
 /** Formats a period as `4 Jan, 23:00 to 5 Jan, 02:00 UTC+1`. It repeats neither the date nor the offset, if they stay the same. */
-export function shortPeriod({ from, to }: Period): string {
-  const [start, end] = [shortTime(from), shortTime(to)];
+export function shortPeriod({ from, to }: Period, hasYear = false): string {
+  const format = (at: number): string => (hasYear ? `${dateTime(at, 'short')} ${offsetAt(at)}` : shortTime(at));
+  const [start, end] = [format(from), format(to)];
   if (start === end) return start;
   const isSameDay = start.split(',')[0] === end.split(',')[0];
   const isSameOffset = offsetAt(from) === offsetAt(to);

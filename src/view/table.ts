@@ -3,11 +3,11 @@ import type { Level } from './alarms.ts';
 import { number, type Row } from './answers.ts';
 import { foldedUnder, footnote } from './elements.ts';
 import { bar } from './parts.ts';
-import { type Child, h } from './tree.ts';
+import { type Child, h, toText } from './tree.ts';
 
 /**
  * A column: its heading, a function that draws its cells, and its CSS classes. `from-medium`, `from-wide` and `from-widest`
- * hide the column on narrower screens.
+ * hide the column on narrower screens. A phone shows the words of a `from-medium` column below the row's first cell.
  */
 export type Column = readonly [heading: Child, cell: (row: Row) => Child, classes?: string];
 
@@ -26,7 +26,9 @@ export function table(
   const headingCells = columns.map(([heading, , classes]) => h(withClasses('td', classes), heading));
   const bodyRows = rows.slice(0, maxUnfolded).map((row) => {
     const cells = columns.map(([, drawCell, classes], index) =>
-      h(withClasses(index === 0 ? 'th' : 'td', classes), drawCell(row)),
+      index === 0
+        ? h(withClasses('th', classes), { 'data-more': wordsForPhone(columns, row) }, drawCell(row))
+        : h(withClasses('td', classes), drawCell(row)),
     );
     return h(withClasses('tr', classOf?.(row)), cells);
   });
@@ -35,6 +37,13 @@ export function table(
     rows.length > 0 && h('table.table', hasHeadings && h('tr.muted', headingCells), bodyRows),
     overflow.length > 0 && foldedUnder(`${thousands(overflow.length)} more`, table(columns, overflow, overflow.length, classOf)),
   ];
+}
+
+function wordsForPhone(columns: readonly Column[], row: Row): string | undefined {
+  const labelled = columns
+    .filter(([, , classes]) => classes?.includes('from-medium'))
+    .map(([heading, drawCell]) => [toText(heading), toText(drawCell(row))].filter(Boolean).join(': '));
+  return labelled.join(' · ') || undefined;
 }
 
 function withClasses(tag: string, classes: string | undefined): string {

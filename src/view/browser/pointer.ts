@@ -22,7 +22,7 @@ export function hideMarker(): void {
 /** Puts the marker on a readout, and labels it. Does nothing if there is no such readout. */
 function mark(plot: HTMLElement, index: number): void {
   const readout = readoutsOf(plot)[index];
-  const label = plot.querySelector<SVGTextElement>('.pointer text');
+  const label = plot.querySelector<HTMLElement>('.readout');
   if (readout === undefined || label === null) return;
   const [x, words] = readout;
   hideMarker();
@@ -30,11 +30,9 @@ function mark(plot: HTMLElement, index: number): void {
   plot.setAttribute('aria-valuenow', String(index));
   plot.setAttribute('aria-valuetext', words);
   label.textContent = words;
-  // The further right the marker, the more of its label lies to the left, so it stays on the screen. A label that is wider than
-  // the chart ends at its right edge.
-  const share = Number.parseFloat(x) / 100;
-  const spareWidth = plot.clientWidth - label.getComputedTextLength();
-  label.setAttribute('x', String(Math.min(share * spareWidth, spareWidth) - share * plot.clientWidth));
+  // The further right the marker, the more of its label lies to the left, so the label stays within the chart's width.
+  label.style.left = x;
+  label.style.translate = `-${x}`;
 }
 
 /** Marks the value nearest to the mouse or finger. The marker stays when the finger is lifted. */
