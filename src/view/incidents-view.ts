@@ -2,6 +2,7 @@
 
 import { shortList } from '../answer/units.ts';
 import { groupBy } from '../util/collections/group-by.ts';
+import { MINUTE } from '../util/time/durations.ts';
 import { capitalise } from '../util/words/capitalise.ts';
 import {
   type Answer,
@@ -18,7 +19,7 @@ import {
 } from './answers.ts';
 import { foldedUnder, footnote, listWithFold, muted } from './elements.ts';
 import { latelyPart } from './events.ts';
-import { count, shortTime } from './format.ts';
+import { clockTime, count, shortTime } from './format.ts';
 import { drawHeader } from './header.ts';
 import { incidentLanes, incidentMark, incidentNodes, incidentsOf, incidentTimes, isReboot, titleOf } from './incident-lanes.ts';
 import { localSentence } from './local-time.ts';
@@ -34,6 +35,7 @@ import {
   route,
   type ViewContext,
 } from './parts.ts';
+import { proxmoxLink } from './proxmox-link.ts';
 import { andMore } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
 
@@ -74,20 +76,23 @@ export function drawIncidents(
   node: string | undefined,
 ): readonly Element[] {
   const { words } = PERIODS[frame];
-  const periodLinks = frameLinks(context, FRAMES, frame, (each) => route('incidents', each, node));
+  const choices = [
+    frameLinks(context, FRAMES, frame, (each) => route('incidents', each, node)),
+    proxmoxLink(context, 'node', node),
+  ];
+  const scope = node !== undefined && [link(context, route('incidents', frame), '‹ All nodes'), ` · node ${node} · `];
   const answer = answerOf(replies['Incidents']);
   if (answer === undefined)
     return [
-      drawHeader(context, replies, placeholderTitle(replies['Incidents'], `the ${words}`), undefined, periodLinks),
+      drawHeader(context, replies, placeholderTitle(replies['Incidents'], `the ${words}`), scope, choices),
       placeholderPart(context, 'What happened', replies['Incidents']),
     ];
-  const scope = node !== undefined && [link(context, route('incidents', frame), '‹ All nodes'), ' · '];
   const title = `The ${words}${node === undefined ? '' : ` of ${node}`}: ${summaryOf(answer)}`;
   // Show only the notes under `period`. The answer's general notes give times on the nodes' clock, which would be taken for
   // UTC if the reader pasted them into `since=`.
   const notes = drawNotes(record(answer['period']));
   return [
-    drawHeader(context, replies, title, scope, periodLinks),
+    drawHeader(context, replies, title, scope, choices),
     h('div', drawTimeline(context, answer, UNFOLDED_INCIDENTS_ON_PAGE, frame), notes),
   ];
 }
@@ -133,11 +138,13 @@ function drawTimeline(context: ViewContext, answer: Answer, maxUnfolded: number,
   const eventsByIncident = groupBy(rows(answer, 'events'), (event) => number(event, 'incident'));
   const incidents = incidentsOf(answer).toSorted((a, b) => lastTime(b) - lastTime(a));
   const list = (group: readonly Row[]): Child =>
-    group.map((incident) => incidentRow(context, incident, eventsByIncident.get(number(incident, 'id')) ?? []));
+    group.map((incident) => incidentRow(context, incident, eventsByIncident.get(number(incident, 'id')) ?? [], frame));
   const reboots = incidents.filter(isReboot);
   const others = incidents.filter((incident) => !isReboot(incident));
   const looseEvents = eventsByIncident.get(undefined) ?? [];
   return [
+    // `browser/open-incidents.ts` fills this.
+    h('p.not-in-period', { role: 'status' }),
     incidentLanes(answer, (node) => link(context, route('incidents', frame, node), node)),
     reboots.length > 0 && h('div.incidents', h('h2', 'Reboots'), listWithFold(reboots, maxUnfolded, list)),
     others.length > 0 &&
@@ -156,22 +163,26 @@ function lastTime(incident: Row): number {
   return Math.max(...incidentTimes(incident));
 }
 
-function incidentRow(context: ViewContext, incident: Row, events: readonly Row[]): Element {
+function incidentRow(context: ViewContext, incident: Row, events: readonly Row[], frame: Frame): Element {
   const title = titleOf(incident);
   const node = text(incident, 'node');
   const labels = texts(incident, 'guest_labels');
   const guests = texts(incident, 'guests').map((vmid, index) => ({ vmid, label: labels[index] ?? vmid }));
   const reason = localSentence(incident, 'reason');
   const guestLinks = guests.map(({ vmid, label }) => [route('guest', vmid), `Guest ${label}`] as const);
-  const nodeLinks = node === undefined ? [] : [[route('metrics', 'node', node, 'week'), `Metrics of ${node}`] as const];
+  const nodeLinks = node === undefined ? [] : [[route('metrics', 'node', node, frame), `Metrics of ${node}`] as const];
   return h(
     isReboot(incident) ? 'details.incident.reboot' : 'details.incident',
-    { id: text(incident, 'anchor') },
+    {
+      id: text(incident, 'anchor'),
+      'data-from': time(incident, 'time'),
+      'data-to': time(incident, 'until') ?? lastTime(incident),
+    },
     h(
       'summary',
       incidentMark(incident),
       h('span.muted', shortTime(lastTime(incident))),
-      h('span', h('b', title), ' ', muted(describeExtent(incident, guests))),
+      h('span', h('b', title), ' ', muted(describeExtent(incident, guests, events))),
       h('span', capitalise(reason) !== title && reason),
     ),
     eventList(events.length > 0 ? events : [incident]),
@@ -180,7 +191,11 @@ function incidentRow(context: ViewContext, incident: Row, events: readonly Row[]
 }
 
 /** Says how often the incident occurred, and names the nodes, guests and other objects that its title doesn't. */
-function describeExtent(incident: Row, guests: readonly { readonly vmid: string; readonly label: string }[]): string {
+function describeExtent(
+  incident: Row,
+  guests: readonly { readonly vmid: string; readonly label: string }[],
+  events: readonly Row[],
+): string {
   const titleWords = titleOf(incident).split(/[\s():,]+/);
   const isUnnamed = (name: string): boolean => !titleWords.includes(name);
   const nodes = incidentNodes(incident).filter(isUnnamed);
@@ -193,8 +208,16 @@ function describeExtent(incident: Row, guests: readonly { readonly vmid: string;
     guestLabels.length > 0 && `${guestLabels.length === 1 ? 'guest' : 'guests'} ${shortList(guestLabels, 3)}`,
     objects.length > 0 && `involves ${shortList(objects, 2)}`,
     times > 1 && `${times} times`,
+    times === 1 && describeTaskTimes(incident, events),
   ];
   return clauses.filter(Boolean).join(' · ');
+}
+
+/** A failed task's incident is dated to its end, whereas other pages give its start. If those differ, this gives both. */
+function describeTaskTimes(incident: Row, events: readonly Row[]): string | undefined {
+  const end = lastTime(incident);
+  const start = time(events.find((event) => event['source'] === 'task' && time(event, 'time') === end) ?? {}, 'began') ?? end;
+  return end - start < MINUTE ? undefined : `began ${shortTime(start)}, ended ${clockTime(end)}`;
 }
 
 function eventList(events: readonly Row[]): Child {
@@ -204,5 +227,6 @@ function eventList(events: readonly Row[]): Child {
 function eventRow(event: Row): Element {
   const when = `${shortTime(time(event, 'time') ?? 0, true)} · ${text(event, 'node') ?? 'cluster'}`;
   const words = LOG_SOURCES.includes(event['source']) ? h('samp', text(event, 'what')) : h('span', localSentence(event, 'what'));
-  return h('li', incidentMark(event), h('span.muted', when), words);
+  const moreLines = texts(event, 'more_lines').map((line) => h('samp.muted', line));
+  return h('li', incidentMark(event), h('span.muted', when), h('div', words, moreLines));
 }

@@ -1,4 +1,5 @@
 /** Remembers where the user was in each view, and takes them back there. */
+import { noteOpenIncidents } from './open-incidents.ts';
 import { main } from './screen.ts';
 import { chooseSections, nameEach, sectionsQuery } from './sections.ts';
 
@@ -47,7 +48,9 @@ interface Move {
 export function leaveView({ from, backTo, link }: Move): void {
   const place = wanted ?? currentPlace(link ?? document.activeElement);
   placesByEntry.set(from, place);
-  if (link?.closest('[data-keeps-place]')) wanted = place;
+  const isChoiceOfPeriod = Boolean(link?.closest('[data-keeps-place]'));
+  noteOpenIncidents(isChoiceOfPeriod);
+  if (isChoiceOfPeriod) wanted = place;
   else wanted = backTo === undefined ? undefined : placesByEntry.get(backTo);
   main.replaceChildren();
   chooseSections(wanted?.sections ?? '');

@@ -5,6 +5,7 @@ import { inLocalTime } from '../local-time.ts';
 import { type Child, h } from '../tree.ts';
 import { show } from './dom.ts';
 import { moveInMap, setTabStops } from './map-keys.ts';
+import { openWithFolds, reopenIncidents } from './open-incidents.ts';
 import { enterChart, followPointer, hideMarker, moveInChart } from './pointer.ts';
 import { keepSections } from './sections.ts';
 
@@ -12,6 +13,7 @@ export const main = document.querySelector('main') ?? document.body;
 
 export function paint(...content: readonly Child[]): void {
   keepSections(() => show(main, inLocalTime(h('main', content)).children));
+  reopenIncidents();
   // Copy buttons are drawn hidden, because they don't work in a saved report.
   for (const button of main.querySelectorAll<HTMLButtonElement>('[data-copy]')) button.hidden = false;
   setTabStops();
@@ -64,8 +66,7 @@ async function copy(button: Element): Promise<void> {
 
 /** Opens a section and any that it is folded into, and brings it into sight. */
 export function reveal(details: HTMLElement | null): void {
-  for (let ancestor = details; ancestor !== null; ancestor = ancestor.parentElement)
-    if (ancestor instanceof HTMLDetailsElement) ancestor.open = true;
+  openWithFolds(details);
   details?.querySelector('summary')?.focus({ preventScroll: true });
   details?.scrollIntoView({ block: 'nearest' });
 }

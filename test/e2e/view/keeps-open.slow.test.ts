@@ -56,6 +56,32 @@ describe('open sections', { timeout: PATIENCE_MS }, () => {
     await page.close();
   });
 
+  test("an incident stays open in another period, and a period that doesn't list it says so", async () => {
+    const { page } = await open(browser, `${view.url}#guest/x`);
+    const incident = (title: string, ...hours: readonly number[]) => {
+      const occurrences = hours.map(hour);
+      return { title, node: 'pve1', time: occurrences[0], until: occurrences.at(-1), times: hours.length, occurrences };
+    };
+    // A week joins the repeats of one fault, and dates the other more coarsely.
+    const incidentsSince = {
+      '7d': [incident('Backup failed', -48, 20), incident('A gap', 18), incident('Start failed', -30)],
+      '24h': [incident('Backup failed', 20), incident('A gap', 19), incident('Start failed', 22)],
+    };
+    await page.route('**/call', (route) => {
+      const { since } = route.request().postDataJSON().args;
+      const period = { title: since, from: hour(-140), to: hour(28) };
+      return route.fulfill({ json: { answer: { period, incidents: columns(...incidentsSince[since]) } } });
+    });
+    await page.click('nav a:text("What happened")');
+    await loaded(page, '7d');
+    for (const summary of await page.locator('.incident summary').all()) await summary.click();
+    await page.click('a:text-is("Day")');
+    await loaded(page, '24h');
+    expect(await openIncidents(page)).toEqual(['Backup failed', 'A gap']);
+    expect(await page.textContent('.not-in-period')).toMatch(/^[^:]*: Start failed\.$/);
+    await page.close();
+  });
+
   test('a reload and a copied link show the open incident, and closing it cleans the address', async () => {
     const { page } = await open(browser, `${view.url}#incidents`, { viewport: { width: 360, height: 400 } });
     await page.locator('.incident:visible > summary').last().click();
