@@ -71,7 +71,7 @@ export function riskyCommands(risk: string, steps: readonly string[]): Element {
 /** Not drawn like a command, because no shell can run it. */
 function drawToolCall(finding: Row): Element | undefined {
   const next = text(finding, 'next');
-  return next === undefined ? undefined : h('p', `Ask it to call ${next}`);
+  return next === undefined ? undefined : h('p', `Give it this as its next step: ${next}`);
 }
 
 /** The button starts hidden, because it doesn't work in a saved report. A live page's script reveals it. */

@@ -6,7 +6,7 @@ import { muted } from './elements.ts';
 import { count } from './format.ts';
 import { answerHeader, drawHeader } from './header.ts';
 import { drawNotes, filterLabels, guestLink, links, part, type ViewContext } from './parts.ts';
-import { backupHeading, catchesText, groupByVerdict, restorePointAge, verdictWords } from './restore-verdict.ts';
+import { backupHeading, groupByVerdict, verdictDetails, verdictWords } from './restore-verdict.ts';
 import { andMore } from './table.ts';
 import { type Child, h } from './tree.ts';
 
@@ -40,7 +40,5 @@ export function backupsCard(context: ViewContext, answer: Answer): Child {
 }
 
 function guestLine(context: ViewContext, row: Row, now: number): Child {
-  const age = restorePointAge(row, now);
-  const facts = [age && `${age} old`, catchesText(row)].filter(Boolean).join(' · ');
-  return h('p.text-row', h('b', guestLink(context, row)), ' ', verdictWords(row), ' ', muted(facts));
+  return h('p.text-row', h('b', guestLink(context, row)), ' ', verdictWords(row), muted(verdictDetails(row, now)));
 }

@@ -21,7 +21,7 @@ test("a guest's card has its last change, and its tasks, history and journal, ne
     journal: columns({ time: at('08:46'), line: 'kernel: killed' }),
   };
   expect(eventsIn(cardOf(Guest))).toEqual([
-    '30 Nov, 10:00 UTC | Start: failed no memory',
+    '30 Nov, 10:00 UTC | Start began (failed) no memory',
     '30 Nov, 08:46 UTC | kernel: killed',
     '30 Nov, 08:45 UTC | Its history ends',
   ]);
@@ -34,7 +34,9 @@ test('where nothing is known to have happened, there is no list', () => {
 
 test('the charts come with what stands out in them', () => {
   const Metrics = { observations: columns({ time: at('02:00'), what: 'a peak', tasks_then: ['a backup'] }) };
-  expect(eventsIn(drawnAt('metrics/node/pve1', { Metrics }))).toEqual(['30 Nov, 02:00 UTC | A peak · tasks then: a backup']);
+  expect(eventsIn(drawnAt('metrics/node/pve1', { Metrics }))).toEqual([
+    '30 Nov, 02:00 UTC | A peak Tasks that ran at that time: a backup',
+  ]);
 });
 
 test.each([

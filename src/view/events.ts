@@ -2,7 +2,7 @@
 
 import { capitalise } from '../util/words/capitalise.ts';
 import { type Answer, type Row, record, rows, text, texts, time } from './answers.ts';
-import { muted } from './elements.ts';
+import { muted, mutedLine } from './elements.ts';
 import { count, shortTime } from './format.ts';
 import { localSentence } from './local-time.ts';
 import { part, type ViewContext } from './parts.ts';
@@ -33,8 +33,12 @@ export function latelyPart(context: ViewContext, guest: Answer): Child {
 export function observationList(metrics: Answer): Child {
   const events = rows(metrics, 'observations').map((row) => {
     const tasks = texts(row, 'tasks_then').join(', ');
-    const meanwhile = [tasks && `tasks then: ${tasks}`, text(row, 'guests_then')].filter(Boolean);
-    return toEvent(row, [capitalise(localSentence(row, 'what')), meanwhile.map((words) => muted(` · ${words}`))]);
+    const guests = text(row, 'guests_then');
+    const meanwhile = [
+      tasks && `Tasks that ran at that time: ${tasks}`,
+      guests && `Guests whose load rose with it: ${guests}`,
+    ].filter(Boolean);
+    return toEvent(row, [capitalise(localSentence(row, 'what')), meanwhile.map((words) => [' ', mutedLine(words)])]);
   });
   return drawEventList(events);
 }
@@ -45,7 +49,7 @@ function toEvent(row: Row, words: Child): EventRow {
 
 function taskWords(task: Row): Child {
   const details = [taskFailureReason(task), text(task, 'user'), text(task, 'node')];
-  return [`${taskName(task)}: ${text(task, 'state')} `, muted(details.filter(Boolean).join(' · '))];
+  return [`${taskName(task)} began (${text(task, 'state')}) `, muted(details.filter(Boolean).join(' · '))];
 }
 
 function drawEventList(events: readonly EventRow[]): Child {

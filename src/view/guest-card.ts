@@ -18,8 +18,8 @@ function sectionsFilter(answer: Answer): Child {
 
 export function guestCard(context: ViewContext, answer: Answer): Child {
   const vmid = text(record(answer['subject']), 'id');
-  // Leave out the fields that the header shows.
-  const { name, status, uptime_s, pool, tags, ...details } = record(answer['guest']);
+  // Leave out the fields that the header or another part shows.
+  const { name, type, status, uptime_s, pool, tags, reports_addresses, ...details } = record(answer['guest']);
   return [
     answerHeader(context, answer, [sectionsFilter(answer), guestHeaderFacts(answer)]),
     latelyPart(context, answer),

@@ -23,5 +23,5 @@ test('infos never stand under "No problems found"', () => {
 
 test('an agent that responds is no proof of no address, since the request for its addresses can fail', () => {
   const Guest = { guest: { status: 'running', agent: 'responding' }, nics: columns({ nic: 'net0' }) };
-  expect(toText(visible(partNamed(drawnAt('guest/100', { Guest }), 'Network'), 'h2'))).toBe('no known address');
+  expect(toText(visible(partNamed(drawnAt('guest/100', { Guest }), 'Network'), 'h2'))).toMatch(/^no known address/);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { columns, drawnAt, LIVE_PAGE, visible } from '../../test/support/drawn.ts';
+import { columns, drawnAt, LIVE_PAGE, linksIn, visible } from '../../test/support/drawn.ts';
 import type { Answer, Reply, Row } from './answers.ts';
 import { toText } from './tree.ts';
 import { viewAt } from './views.ts';
@@ -32,9 +32,9 @@ test('a guest shows its type, uptime and verdict, and "No" only on the word of t
   expect(columnOf('Type', answers)).toEqual(['CT', 'VM', 'VM', 'VM']);
   expect(columnOf('Uptime', answers)[0]).toBe('2 h');
   expect(columnOf('Can I restore it?', answers)).toEqual([
-    'Yes: fresh 5 h old',
+    'Yes: fresh · 5 h old',
     'No: no usable backup found',
-    "Can't tell: backups can't be confirmed a; b",
+    "Can't tell: backups can't be confirmed · a; b",
     'Not checked',
   ]);
 });
@@ -151,4 +151,9 @@ test.each([
 ])('a stopped guest is grey only after a complete health check: %j', (Health, cssClass) => {
   const drawn = drawnAt('guests', { Guests: { guests: columns({ vmid: 100, status: 'stopped' }) }, Health });
   expect(visible(drawn, 'tr').at(-1)?.attributes['class']).toBe(cssClass);
+});
+
+test('a filter that matches no name leads to the search, which knows addresses', () => {
+  const drawn = drawnAt('guests?name=10.0.0.5', { Guests: { guests: columns({ vmid: 100 }) }, Matches: {} });
+  expect(linksIn(drawn)).toContain('#find/10.0.0.5');
 });

@@ -34,10 +34,11 @@ import {
   partOrPlaceholder,
   placeholderPart,
   placeholderTitle,
+  route,
   type ViewContext,
 } from './parts.ts';
 import { HEALTH_QUESTIONS, severityOf } from './problems.ts';
-import { catchesText, RESTORE_QUESTION, restorePointAge, verdictWords } from './restore-verdict.ts';
+import { RESTORE_QUESTION, verdictDetails, verdictWords } from './restore-verdict.ts';
 import { type Column, formatted, percent, table, usageBarColumns } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
 
@@ -46,7 +47,7 @@ const MAX_ROWS = 300;
 const MAX_BUSIEST = 6;
 
 const MEMORY_NOTE = 'Memory is a share of what is configured; ballooning can leave a VM less.';
-const HOST_VIEW_TOOLTIP = 'What the VM takes on the host, cache included, because it reports no figure of its own';
+const HOST_VIEW_NOTE = "The host's view is what a VM takes on the host, cache included, because it reports no figure of its own.";
 const TYPES: Readonly<Record<string, string>> = { qemu: 'VM', lxc: 'CT' };
 
 export function guestFiguresQuestion(filters: Row = {}): Question {
@@ -109,7 +110,13 @@ function drawMatches(context: ViewContext, replies: Replies, { choice, hasAddres
   if (choice.findings !== undefined && health === undefined) return [status(), findingsPlaceholder];
   const alarms = createAlarmLookup(health);
   const findings = findingsByGuest(rows(health, 'details'));
-  const findingsOf = (guest: Row): readonly Row[] => findings.get(String(guest['vmid'])) ?? [];
+  const findingsOnNodes = groupBy(rows(health, 'details'), ({ on }) => on);
+  // A guest's state is unknown because of its node, so it has that node's findings too.
+  const findingsOf = (guest: Row): readonly Row[] =>
+    worstFirst([
+      ...(findings.get(String(guest['vmid'])) ?? []),
+      ...((guest['status'] === 'unknown' && findingsOnNodes.get(guest['node'])) || []),
+    ]);
   const worstRank = (guest: Row): number => {
     const [worst] = findingsOf(guest);
     return worst === undefined ? SEVERITIES.length : rankOf(severityOf(worst));
@@ -120,6 +127,9 @@ function drawMatches(context: ViewContext, replies: Replies, { choice, hasAddres
   const isMuted = (guest: Row): boolean => isOff(guest) && isRated && alarms('any', guest['vmid']) === undefined;
   return [
     status(describeMatches(guests)),
+    guests.length === 0 &&
+      choice.name !== undefined &&
+      links(context, [route('find', choice.name), `Search addresses, volumes and settings for ${choice.name}`]),
     replies['Backups'] === undefined && loadingBar('Backups'),
     findingsPlaceholder,
     hasAddresses && addresses === undefined && placeholderPart(context, 'Addresses', replies['Addresses']),
@@ -127,8 +137,7 @@ function drawMatches(context: ViewContext, replies: Replies, { choice, hasAddres
       [
         ['Guest', (row) => guestLink(context, row), 'guest-name'],
         ['Type', (row) => TYPES[text(row, 'type') ?? '']],
-        // A phone has no room for the node, unless the list is sorted by it.
-        ['Node', (row) => text(row, 'node'), choice.sort === 'node' ? 'own-line.node' : 'from-medium'],
+        ['Node', (row) => text(row, 'node')],
         ['State', (row) => [text(row, 'status'), lockLabel(row, alarms)]],
         ['Uptime', (row) => formatted(row, 'uptime_s', age), 'number'],
         [RESTORE_QUESTION, restoreCell(replies['Backups'], alarms), 'own-line.restore'],
@@ -140,6 +149,7 @@ function drawMatches(context: ViewContext, replies: Replies, { choice, hasAddres
       (guest) => (isMuted(guest) ? 'switched-off' : undefined),
     ),
     !hasAddresses && guests.some((row) => row['type'] === 'qemu' && reportsOwnMemory(row)) && mutedLine(MEMORY_NOTE),
+    !hasAddresses && hostViewNote(guests),
   ];
 }
 
@@ -181,8 +191,8 @@ function addressColumns(answer: Answer | undefined): readonly Column[] {
     return values(row).map((value) => h('div', value));
   };
   return [
-    ['Addresses', createCellDrawer((row) => texts(row, 'ip')), 'own-line'],
-    ['OS', createCellDrawer((row) => [text(row, 'os') ?? '']), 'own-line'],
+    ['Addresses', createCellDrawer((row) => texts(row, 'ip')), 'own-line.addresses'],
+    ['OS', createCellDrawer((row) => [text(row, 'os') ?? '']), 'own-line.os'],
   ];
 }
 
@@ -204,9 +214,8 @@ function restoreCell(reply: Reply, alarms: Alarms): (guest: Row) => Child {
   return (guest) => {
     if (reply === undefined || guest['status'] === 'template') return undefined;
     const row = byVmid.get(guest['vmid']) ?? {};
-    const age = restorePointAge(row, time(answer ?? {}, 'as_of') ?? 0);
-    const details = [age && `${age} old`, catchesText(row)].filter(Boolean).join(' · ');
-    return [h('span', { class: backupLevel(alarms, row) }, verdictWords(row)), ' ', muted(details)];
+    const details = verdictDetails(row, time(answer ?? {}, 'as_of') ?? 0);
+    return [h('span', { class: backupLevel(alarms, row) }, verdictWords(row)), muted(details)];
   };
 }
 
@@ -218,6 +227,10 @@ function reportsOwnMemory(guest: Row): boolean {
   return isRunning(guest) && guest['mem_from_host'] !== true;
 }
 
+function hostViewNote(guests: readonly Row[]): Child {
+  return guests.some((guest) => isRunning(guest) && !reportsOwnMemory(guest)) && mutedLine(HOST_VIEW_NOTE);
+}
+
 /**
  * Returns a bar and a percentage each for CPU and memory. The memory bar gives way to a note if only the host's figure is
  * known.
@@ -227,7 +240,7 @@ function loadColumns(alarms: Alarms): readonly Column[] {
   const [, memoryPercentColumn] = usageBarColumns('Memory', 'mem_pct', { on: isRunning, level });
   const memoryBarOrNote = (row: Row): Child => {
     if (reportsOwnMemory(row)) return bar(number(row, 'mem_pct'), level(row));
-    return isRunning(row) && h('small', { title: HOST_VIEW_TOOLTIP }, "host's view");
+    return isRunning(row) && muted("host's view");
   };
   return [...usageBarColumns('CPU', 'cpu_pct', { on: isRunning }), ['Memory', memoryBarOrNote, 'bar-cell'], memoryPercentColumn];
 }
@@ -239,14 +252,17 @@ function lockLabel(guest: Row, alarms: Alarms): Child {
   return lock !== undefined && [', ', h('span', { class: level }, `${level === undefined ? 'lock' : 'stale lock'}: ${lock}`)];
 }
 
-/** Maps each vmid to its findings, worst first, and its own before those that it shares. */
 function findingsByGuest(findings: readonly Row[]): ReadonlyMap<unknown, readonly Row[]> {
+  const perGuest = findings.flatMap((finding) => texts(finding, 'vmids').map((guest) => ({ ...finding, guest })));
+  return groupBy(perGuest, ({ guest }) => guest);
+}
+
+/** Among equally severe findings, a guest's own come before those that it shares. */
+function worstFirst(findings: readonly Row[]): readonly Row[] {
   const isOfOneGuest = (finding: Row): boolean => finding['vmid'] !== undefined;
-  const worstFirst = [...findings].sort(
+  return findings.toSorted(
     (a, b) => rankOf(severityOf(a)) - rankOf(severityOf(b)) || trueFirst(isOfOneGuest(a), isOfOneGuest(b)),
   );
-  const perGuest = worstFirst.flatMap((finding) => texts(finding, 'vmids').map((vmid) => ({ ...finding, vmid })));
-  return groupBy(perGuest, ({ vmid }) => vmid);
 }
 
 /** Names a guest's worst alarm and counts its others. Info findings are counted only where there is no alarm. */
@@ -277,6 +293,6 @@ export function guestsPart(context: ViewContext, reply: Reply, alarms: Alarms): 
       ['Node', (row) => text(row, 'node'), 'from-medium'],
       ...loadColumns(alarms),
     ];
-    return part(context, 'Guests', heading, table(columns, busiest));
+    return part(context, 'Guests', heading, [table(columns, busiest), hostViewNote(busiest)]);
   });
 }

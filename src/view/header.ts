@@ -1,4 +1,4 @@
-import { isAgeNote } from '../answer/old-data.ts';
+import { isAgeNote, joinAgeNotes } from '../answer/old-data.ts';
 import { shortList } from '../answer/units.ts';
 import { clearerName } from '../answer/unread-words.ts';
 import { groupBy } from '../util/collections/group-by.ts';
@@ -27,14 +27,14 @@ export function drawHeader(
     belowTitle,
     drawDeepCheckAdvice(answersIn(replies)),
     gapLines(replies),
-    ageNotes(replies),
+    ageNote(replies),
   );
 }
 
-/** Refresh bypasses none of the server's caches, so a new answer can hold older data. These notes say which. */
-function ageNotes(replies: Replies): Child {
-  const notes = answersIn(replies).flatMap((answer) => texts(answer, 'notes').filter(isAgeNote));
-  return [...new Set(notes)].map((note) => mutedLine(note));
+/** Refresh bypasses none of the server's caches, so a new answer can hold older data. This note says which. */
+function ageNote(replies: Replies): Child {
+  const note = joinAgeNotes(answersIn(replies).flatMap((answer) => texts(answer, 'notes').filter(isAgeNote)));
+  return note !== undefined && mutedLine(note);
 }
 
 /** A card's header. The answer's summary begins with its headline, which becomes the title; the remainder goes below. */

@@ -76,3 +76,31 @@ test('an interval in which the clocks change gives both offsets', () => {
   };
   expect(readoutsIn(plotsIn(drawnAt('metrics/node/pve1', { Metrics }))[0])[0][1]).toBe('25 Oct, 02:00 UTC+2 to 03:00 UTC+1 · 7%');
 });
+
+test("a large storage's readouts differ by their percentages, and a year's have the year", () => {
+  const TIB = 2 ** 40;
+  const Metrics = {
+    sizes: columns({ series: 'used', limit_bytes: 4 * TIB }),
+    points: columns(
+      { time: '2026-01-15T12:00:00Z', used_bytes: 1.38 * TIB },
+      { time: '2026-07-15T12:00:00Z', used_bytes: 1.42 * TIB },
+    ),
+    span: { to: '2027-01-15T12:00:00Z' },
+  };
+  expect(readoutsIn(plotsIn(drawnAt('metrics/storage/nas/year', { Metrics }))[0]).map(([, words]) => words)).toEqual([
+    expect.stringMatching(/Jan 2026.* Jul 2026.* · 1.4 TiB \(34.5%\)$/),
+    expect.stringMatching(/Jul 2026.* Jan 2027.* · 1.4 TiB \(35.5%\)$/),
+  ]);
+});
+
+test('an unknown period in the address shows the day', () => {
+  expect(viewAt('metrics/node/pve1/fortnight').questions).toEqual(viewAt('metrics/node/pve1/day').questions);
+});
+
+test.each([
+  [{}, 'none ran'],
+  [{ has_dropped: true }, 'none are listed'],
+])('without tasks, and with %j, the strip says "%s"', (runs, words) => {
+  const drawn = drawnAt('metrics/node/pve1', { Metrics: METRICS, Tasks: { coverage: 'complete', runs } });
+  expect(toText(visible(drawn, 'b').at(-1))).toBe(words);
+});

@@ -3,21 +3,9 @@
 import { formatBytes, formatDuration, formatPercent, formatRate } from '../answer/units.ts';
 import { MINUTE } from '../util/time/durations.ts';
 import { lengthOf, type Period, periodOf } from '../util/time/period.ts';
-import {
-  type Answer,
-  answerOf,
-  emptyMessage,
-  number,
-  type Question,
-  type Replies,
-  type Row,
-  record,
-  rows,
-  text,
-  time,
-} from './answers.ts';
+import { type Answer, answerOf, number, type Question, type Replies, type Row, record, rows, text, time } from './answers.ts';
 import { chooseScale, lineChart, type Sample, withChartFrame } from './chart.ts';
-import { muted, mutedLine } from './elements.ts';
+import { footnote, muted, mutedLine } from './elements.ts';
 import { observationList } from './events.ts';
 import { drawHeader } from './header.ts';
 import { parseTimeFrame } from './incidents-view.ts';
@@ -33,7 +21,8 @@ import {
   route,
   type ViewContext,
 } from './parts.ts';
-import { taskName } from './tasks-part.ts';
+import { proxmoxLink } from './proxmox-link.ts';
+import { taskName, UNKNOWN_STATUS } from './tasks-part.ts';
 import { axisPosition } from './time-axis.ts';
 import { type Child, type Element, h } from './tree.ts';
 
@@ -43,6 +32,10 @@ const FRAMES = ['hour', 'day', 'week', 'month', 'year'] as const;
  * frames show no tasks, because clusters don't keep them that long.
  */
 const TASKS_SINCE: Readonly<Record<string, string>> = { hour: '72m', day: '36h', week: '9d' };
+
+export function parseMetricsFrame(name: string | undefined): string {
+  return FRAMES.find((frame) => frame === name) ?? 'day';
+}
 
 /** The subject of a metrics view. The route is `metrics/KIND/NAME/FRAME`, with an optional `/NODE` suffix for a storage. */
 export interface MetricsSubject {
@@ -128,6 +121,8 @@ export function drawMetrics(context: ViewContext, replies: Replies, asked?: Metr
   const choices = [
     frameLinks(context, FRAMES, frame, routeOf),
     kind === 'node' && links(context, [route('incidents', parseTimeFrame(frame), id), `What happened on ${id}`]),
+    kind === 'node' && proxmoxLink(context, 'node', id),
+    kind === 'storage' && proxmoxLink(context, 'storage', node, id),
   ];
   if (answer === undefined)
     return [
@@ -149,10 +144,15 @@ export function drawMetrics(context: ViewContext, replies: Replies, asked?: Metr
       `Since ${timeText(period.from, true)}. Line: average over ${formatDuration(lengthOf(period) / intervals.length)}. Band: lowest and highest value.`,
     );
   return [
-    drawHeader(context, replies, title, scope, [legend, choices]),
+    drawHeader(context, replies, isStopped(answer) ? `${title} It is stopped.` : title, scope, [legend, choices]),
     h('div', observationList(answer)),
     h('div', seriesPanels(answer), hasPoints && 'Tasks' in replies && tasksPanel(replies['Tasks'], period)),
   ];
+}
+
+/** Whether the answer is about a guest that is stopped now, which explains an empty chart. */
+export function isStopped(answer: Answer): boolean {
+  return record(answer['subject'])['status'] === 'stopped';
 }
 
 /** A row of the table `points`, with the period that its values stand for. */
@@ -236,6 +236,9 @@ function seriesPanel({ name, format, row, unit }: Series, intervals: readonly In
   const rangeText = isHostView
     ? `${absoluteRange}; above its ${format(capacityBytes)}, this is the host's view, which includes QEMU itself`
     : usualRange;
+  // From 1 TiB on, a size alone is too coarse to tell the points apart. A guest's memory can exceed its limit, so it gets no share.
+  const formatWithShare = (value: number): string =>
+    capacityBytes && name !== 'mem' ? `${format(value)} (${formatPercent(value / capacityBytes)})` : format(value);
   const gapNote = samples.some(({ average }) => average === undefined) ? ', with gaps' : '';
   const age = ageOfLastValue(samples, answer);
   const latest = last === undefined ? 'not known' : format(last);
@@ -253,7 +256,7 @@ function seriesPanel({ name, format, row, unit }: Series, intervals: readonly In
       label: `${title}: ${age ?? 'now'} ${latest}, ${rangeText}${gapNote}`,
       height: ['cpu', 'mem', 'memused', 'used'].includes(name) ? 120 : 72,
       period: periodOf(intervals),
-      readouts: samples.map((sample) => ({ ...sample, words: sampleWords(sample, format) })),
+      readouts: samples.map((sample) => ({ ...sample, words: sampleWords(sample, formatWithShare) })),
       samples,
       scale: isWaiting(name)
         ? chooseScale(Math.max(max, MIN_WAITING_AXIS_PCT), undefined, false)
@@ -278,17 +281,20 @@ function tasksPanel(reply: Replies[string], period: Period): Child {
   const tasks = rows(answer, 'tasks').filter((row) => startOf(row) >= period.from);
   const failed = tasks.filter(({ state }) => state === 'failed');
   const others = tasks.filter(({ state }) => state !== 'failed');
-  const withoutResult = tasks.filter(({ state }) => state === 'unknown').length;
+  const unknownCount = tasks.filter(({ state }) => state === 'unknown').length;
   // Returns a function that draws a task as a tick from `y` down to the bottom of the 16-pixel strip. Failed tasks get the
   // full height.
   const tickDrawer = (tag: string, y: number) => (row: Row) =>
     h(tag, { x: axisPosition(period, startOf(row)), y, width: 3, height: 16 - y });
-  const summary = `${failed.length} of ${tasks.length}${answer['coverage'] === 'complete' ? '' : ' visible'} failed${withoutResult === 0 ? '' : `, and ${withoutResult} ended without a result`}`;
-  const words = tasks.length === 0 ? emptyMessage(answer, 'none ran') : summary;
+  const { omits_jobs: omitsJobs, has_dropped: hasDropped } = record(answer['runs']);
+  const isComplete = answer['coverage'] === 'complete' && omitsJobs !== true && hasDropped !== true;
+  const unknownClause = unknownCount === 0 ? '' : `, and ${unknownCount} ${UNKNOWN_STATUS}`;
+  const summary = `${failed.length} of ${tasks.length}${isComplete ? '' : ' listed'} failed${unknownClause}`;
+  const words = tasks.length > 0 ? summary : `none ${isComplete ? 'ran' : 'are listed'}`;
   const readouts = [...failed, ...others].map((row) => ({
     from: startOf(row),
     to: startOf(row),
-    words: `${taskName(row)} ${text(row, 'id') ?? ''} (${text(row, 'state')})`,
+    words: [taskName(row), text(row, 'id'), `began (${text(row, 'state')})`].filter(Boolean).join(' '),
   }));
   const marks = [
     h('rect.zone', { width: '100%', height: 16 }),
@@ -299,5 +305,7 @@ function tasksPanel(reply: Replies[string], period: Period): Child {
     'div.panel',
     h('p', h('span.muted', 'Tasks'), ' ', h('b', words)),
     tasks.length > 0 && withChartFrame({ label: `Tasks: ${words}`, height: 16, period, readouts }, marks),
+    omitsJobs === true && footnote('A backup of several guests is listed only if it failed for this one.'),
+    hasDropped === true && footnote('The oldest tasks of this period are no longer listed.'),
   );
 }

@@ -71,6 +71,12 @@ export function catchesText(row: Row): string | undefined {
   return texts(row, 'catches').join('; ') || undefined;
 }
 
+/** What follows the verdict on its line: ` · 3 h old · last run failed`. */
+export function verdictDetails(row: Row, now: number): string {
+  const pointAge = restorePointAge(row, now);
+  return [pointAge && `${pointAge} old`, catchesText(row)].map((words) => (words === undefined ? '' : ` · ${words}`)).join('');
+}
+
 /** The guests that have the same verdict and group. */
 export interface VerdictGroup {
   readonly words: string;

@@ -18,9 +18,8 @@ export function storagePart(context: ViewContext, replies: Replies, alarms: Alar
   if (answer === undefined) return placeholderPart(context, 'Storage', source);
   const datastores = rows(answerOf(replies['Health']), 'datastores');
   const isMeasured = (row: Row): boolean => number(row, 'used_pct') !== undefined;
-  const storages = [...rows(answer, 'storages'), ...datastores.filter(isMeasured)].sort(byUrgency);
-  // A finding can name a storage with its node or without.
-  const ownColour = (row: Row) => alarms('space', findingName(row)) ?? alarms('space', text(row, 'storage'));
+  const storages = joinDatastores(rows(answer, 'storages'), datastores.filter(isMeasured)).toSorted(byUrgency);
+  const ownColour = (row: Row) => worstLevel(findingNames(row).map((name) => alarms('space', name)));
   // Storages on one file system get only one finding between them, so each takes the worst colour of the group.
   const level = (row: Row) =>
     row['state'] === 'unwritable'
@@ -64,6 +63,25 @@ export function storagePart(context: ViewContext, replies: Replies, alarms: Alar
   return part(context, 'Storage', describeWorst(worst), body, bar(number(worst, 'used_pct'), level(worst)));
 }
 
+/**
+ * Gives a datastore and the storage that leads to it one row, with the figures of the more urgent.
+ *
+ * Limit: they are matched by their figures, so datastores on one file system keep rows of their own.
+ */
+function joinDatastores(storages: readonly Row[], datastores: readonly Row[]): readonly Row[] {
+  const pairs = storages.map((storage) => {
+    const usedPercent = number(storage, 'used_pct') ?? Number.NaN;
+    const isAlike = (row: Row): boolean =>
+      row['total_bytes'] === storage['total_bytes'] && Math.abs((number(row, 'used_pct') ?? 0) - usedPercent) < 1;
+    const alike = storage['type'] === 'pbs' ? datastores.filter(isAlike) : [];
+    return { storage, datastore: alike.length === 1 ? alike[0] : undefined };
+  });
+  const joined = pairs.map(({ storage, datastore = storage }) =>
+    byUrgency(storage, datastore) <= 0 ? { ...datastore, ...storage } : { ...storage, ...datastore },
+  );
+  return [...joined, ...datastores.filter((row) => !pairs.some(({ datastore }) => datastore === row))];
+}
+
 function byUrgency(a: Row, b: Row): number {
   return (
     trueFirst(failsWrites(a), failsWrites(b)) ||
@@ -90,15 +108,20 @@ function nameOf(row: Row): string {
   return text(row, 'storage') ?? text(row, 'datastore') ?? '';
 }
 
-/** Returns the name that findings use: `pve1/local` for a storage, or `pbs main` for a datastore. */
-function findingName(row: Row): string {
-  return row['datastore'] === undefined ? `${text(row, 'node')}/${nameOf(row)}` : `${text(row, 'server')} ${nameOf(row)}`;
+/** Returns the names that findings use: `pve1/local` or `local` for a storage, and `pbs main` for a datastore. */
+function findingNames(row: Row): readonly string[] {
+  const [storage, datastore] = [text(row, 'storage'), text(row, 'datastore')];
+  return [
+    ...(storage === undefined ? [] : [`${text(row, 'node')}/${storage}`, storage]),
+    ...(datastore === undefined ? [] : [`${text(row, 'server')} ${datastore}`]),
+  ];
 }
 
 function storageLabel(context: ViewContext, row: Row): Child {
-  const [node, server] = [text(row, 'node'), text(row, 'server')];
-  if (row['datastore'] !== undefined) return [nameOf(row), ' ', muted(`datastore on ${server}`)];
-  return [link(context, route('metrics', 'storage', nameOf(row), 'month', node), nameOf(row)), ' ', muted(node ?? 'shared')];
+  const [storage, node, datastore, server] = ['storage', 'node', 'datastore', 'server'].map((key) => text(row, key));
+  if (storage === undefined) return [datastore, ' ', muted(`datastore on ${server}`)];
+  const place = datastore === undefined ? (node ?? 'shared') : `datastore ${datastore} on ${server}`;
+  return [link(context, route('metrics', 'storage', storage, 'month', node), storage), ' ', muted(place)];
 }
 
 function describeWorst(worst: Row): string {

@@ -20,11 +20,11 @@ test('a task that failed seven times and then succeeded counts as seven', () => 
   expect(headingOf({ tasks, runs: { failed: 7 } })).toBe('7 failed in 14 days');
 });
 
-test('a task that ended without a result is counted and listed', () => {
+test('a task that ended with an unknown status is counted and listed', () => {
   const answer = { coverage: 'complete', tasks: columns({ type: 'vzdump', state: 'unknown' }), runs: { without_result: 1 } };
-  expect(headingOf(answer)).toBe('1 ended without a result in 14 days');
+  expect(headingOf(answer)).toBe('1 ended with an unknown status in 14 days');
   expect(visible(tasksPart(LIVE_PAGE, { answer }), 'li').map(toText)).toEqual([
-    expect.stringMatching(/^Backup.*without a result$/),
+    expect.stringMatching(/^Backup.*with an unknown status$/),
   ]);
 });
 

@@ -45,10 +45,10 @@ test("a node's chart counts every run of a task, and gives each a tick", async (
   expect([ticks.length, ticks.filter(({ attributes }) => attributes['class'] === 'bad').length]).toEqual([total, failed]);
 });
 
-test('the overview and the saved report count the runs that failed or ended without a result', async () => {
+test('the overview and the saved report count the runs that failed or ended with an unknown status', async () => {
   const { text } = await harness.call('list_recent_tasks', { state: 'problem', since: '14d' });
   const [, failed, withoutResult] = /(\d+) failed and (\d+) with an unknown status/.exec(text) ?? [];
-  const heading = `${failed} failed and ${withoutResult} ended without a result`;
+  const heading = `${failed} failed and ${withoutResult} ended with an unknown status`;
   expect(toText(partNamed(await drawn('', ['Failed tasks']), 'Tasks'))).toContain(heading);
   expect(makeReport(await dataOf({}), { name: '', version: '1' }).html).toContain(heading);
 });

@@ -44,7 +44,7 @@ describe('in a host without optional features, a card', { timeout: PATIENCE_MS }
     [
       'check_backup_coverage',
       {},
-      /^14 of 32 guests have a fresh backup, 3 of them lacking a disk or mount point; 5 can't be confirmed\. The last run to a storage failed for 4 guests\.$/,
+      /^15 of 32 guests can be restored, .*; 3 can be restored only partly; can't tell whether 14 .* failed for 4 guests\.$/,
     ],
     ['get_guest', WEB, /^web-01 \(VM 100\) on pve1 is running/],
     ['get_incident_timeline', { since: '7d' }, /\. \d+ incidents in all\.$/],
@@ -67,7 +67,7 @@ describe('in a host without optional features, a card', { timeout: PATIENCE_MS }
 
   test('shows only the findings that were asked for, and names the filter', async () => {
     const { card } = await show('check_health', { area: 'storage' });
-    const ids = await Promise.all((await card.locator('.problem-title b').all()).map((each) => each.getAttribute('title')));
+    const ids = await card.locator('.problems summary').allTextContents();
     expect(new Set(ids.map((id) => id?.slice(0, 5)))).toEqual(new Set(['PVE-S', 'PVE-D', 'PVE-E', 'PVE-N', 'PVE-G']));
     expect(await textsOf(card, 'header > .muted b')).toEqual(['area=storage']);
   });

@@ -32,7 +32,7 @@ describe('the layouts of large clusters', { timeout: 2 * PATIENCE_MS }, () => {
     expect([await page.locator('.node-block').count(), await page.locator('.node-cells').count()]).toEqual([4, 0]);
     await expectUsable();
     await page.click('nav a:text("Backups")');
-    await loaded(page, 'fresh backup');
+    await loaded(page, 'be restored');
     expect(await page.locator('.by-guest th').count()).toBeLessThan(60);
     await page.focus('.by-node [tabindex="0"]');
     expect(await page.getAttribute(':focus', 'aria-label')).toMatch(
@@ -42,7 +42,7 @@ describe('the layouts of large clusters', { timeout: 2 * PATIENCE_MS }, () => {
     expect(await figures('.by-node tr:has(th) .number')).toEqual(await figures('.node-block b'));
     await expectUsable();
     await page.click('.node-block[href="#backups/pve2"]');
-    await loaded(page, 'fresh backup');
+    await loaded(page, 'be restored');
     const total = /(\d+) guests/.exec((await page.textContent('h1')) ?? '')?.[1];
     expect(await page.locator('.by-guest th').count()).toBe(Number(total));
   });
