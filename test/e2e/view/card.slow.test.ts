@@ -67,7 +67,7 @@ describe('in a host without optional features, a card', { timeout: PATIENCE_MS }
 
   test('shows only the findings that were asked for, and names the filter', async () => {
     const { card } = await show('check_health', { area: 'storage' });
-    const ids = await card.locator('.problems summary').allTextContents();
+    const ids = await Promise.all((await card.locator('.problem-title b').all()).map((each) => each.getAttribute('title')));
     expect(new Set(ids.map((id) => id?.slice(0, 5)))).toEqual(new Set(['PVE-S', 'PVE-D', 'PVE-E', 'PVE-N', 'PVE-G']));
     expect(await textsOf(card, 'header > .muted b')).toEqual(['area=storage']);
   });
