@@ -60,7 +60,7 @@ export function nodesPart(context: ViewContext, reply: Replies[string], alarms: 
         ['Node', (row) => link(context, route('metrics', 'node', name(row)), name(row))],
         ...usageBarColumns('CPU', 'cpu_pct', { level: (row) => alarms('cpu', name(row)) }),
         ...usageBarColumns('Memory', 'mem_pct', { level: memoryLevel }),
-        ['If it fails', (row) => (isOnline(row) ? describeNodeFailure(row) : muted(text(row, 'status'))), 'from-medium'],
+        ['If it fails', (row) => (isOnline(row) ? describeNodeFailure(row) : muted(text(row, 'status'), ' now')), 'from-medium'],
       ],
       nodes,
       MAX_ROWS,
