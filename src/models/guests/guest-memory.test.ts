@@ -48,8 +48,8 @@ test('a list of containers has no note on ballooning', async () => {
   expect((await askLive({ vms: [{ cached: { type: 'lxc' } }] }, 'list_guests')).answer['notes']).toBeUndefined();
 });
 
-test('a list asks no VM, and says which share it gives', async () => {
-  const { answer, asked } = await askLive(STARVED, 'list_guests');
+test('a plain list asks no VM, and says which share it gives if their node is full', async () => {
+  const { answer, asked } = await askLive({ ...STARVED, node: { mem: 460 * GIB } }, 'list_guests');
   expect(answer).toMatchObject({ guests: [{ mem_pct: 20 }], notes: [expect.stringContaining('configured memory')] });
   expect(asked).not.toContain('current 100');
 });
