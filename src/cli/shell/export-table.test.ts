@@ -40,6 +40,31 @@ test('an empty main table is its header, but one that is unread is an error', as
   await expect(csvOf(lab, 'get_guest', args)).rejects.toThrow(UsageError);
 });
 
+test.each([
+  ['get_guest', { vmid: [100, 101] }, 'guest$'],
+  ['get_guest', { vmid: [100, 101], sections: ['firewall'] }, 'guest$'],
+  ['get_guest_status', { vmid: [100, 101] }, 'guest$'],
+  ['get_guest_network', { vmid: [100, 101] }, 'vmid,address'],
+  ['get_ha_status', {}, 'sid,guest'],
+  ['get_firewall_rules', { sections: ['options'] }, 'level,firewall'],
+])('%s %j has a main table', async (tool, args, columns) => {
+  const lab = new HomeLab();
+  lab.addGuest(100);
+  lab.addGuest(101);
+  expect((await csvOf(lab, tool, args))[0]).toMatch(new RegExp(`^${columns}`));
+});
+
+test("an NVMe disk's SMART data, which has no attributes, is its health", async () => {
+  const lab = new HomeLab();
+  lab.responses['/nodes/{node}/disks/list'] = [{ devpath: '/dev/nvme0n1', type: 'nvme', health: 'PASSED' }];
+  lab.responses['/nodes/{node}/disks/smart'] = { health: 'PASSED', type: 'text', text: 'Percentage Used: 3%' };
+  expect((await csvOf(lab, 'list_node_disks', { node: 'pve1', smart: '/dev/nvme0n1' }))[1]).toContain('/dev/nvme0n1');
+});
+
+test("a table that wasn't asked for doesn't pass for an empty one", async () => {
+  await expect(csvOf(new HomeLab(), 'get_cluster_config', { sections: ['options'] })).rejects.toThrow(UsageError);
+});
+
 test('every answer without a paged table has a main table that its tool declares', () => {
   for (const { name, output, paged } of catalog) {
     const tables = Object.keys(output).filter((key) => ['table', 'record'].includes(output[key].form));

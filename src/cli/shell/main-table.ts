@@ -2,7 +2,7 @@
 
 type Args = Readonly<Record<string, unknown>>;
 
-/** The main table of each tool's answers without a paged one. Of several, the arguments decide which the answer has. */
+/** The main table of each tool's answers without a paged one. Of several, what was asked about decides which the answer has. */
 const MAIN_TABLES: Readonly<Record<string, (args: Args) => readonly string[]>> = {
   check_capacity: ({ disk }) => [disk === undefined ? 'candidates' : 'candidate_storages'],
   check_token_access: () => ['areas'],
@@ -16,6 +16,7 @@ const MAIN_TABLES: Readonly<Record<string, (args: Args) => readonly string[]>> =
   get_guest_config: () => ['config', 'lines'],
   get_guest_network: () => ['addresses'],
   get_guest_status: () => ['status'],
+  get_ha_status: () => ['resources'],
   get_metrics: ({ points, vmid, name }) => {
     if (String(points) === 'true') return ['points'];
     return [(vmid ?? name) === undefined ? 'sizes' : 'rates', 'sizes', 'rates', 'percentages', 'load'];
@@ -24,7 +25,7 @@ const MAIN_TABLES: Readonly<Record<string, (args: Args) => readonly string[]>> =
   get_sdn: () => ['vnets'],
   get_task: () => ['task'],
   list_backup_server_tasks: () => ['task'],
-  list_node_disks: ({ smart }) => [smart === undefined ? 'disks' : 'smart_attributes'],
+  list_node_disks: ({ smart }) => (smart === undefined ? ['disks'] : ['smart_attributes', 'smart']),
   list_storage_content: () => ['kinds', 'backups', 'configured_disks'],
   review_access: ({ user }) => (user === undefined ? [] : ['holders']),
 };
@@ -33,7 +34,7 @@ const MAIN_TABLES: Readonly<Record<string, (args: Args) => readonly string[]>> =
 const TABLES_OF_SECTIONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   get_ceph_status: { rules: 'placement', config: 'settings' },
   get_cluster_config: { corosync: 'members', notifications: 'targets', metrics: 'metric_servers' },
-  get_firewall_rules: { groups: 'group_rules' },
+  get_firewall_rules: { options: 'state', groups: 'group_rules' },
   get_guest: { network: 'addresses', agent: 'filesystems', migration: 'targets' },
   get_node_status: { services: 'services_not_running', versions: 'packages', reboot: 'reboot_guests' },
   list_hardware: { guests: 'guest_devices', emulated: 'machines' },
@@ -48,6 +49,8 @@ const TABLES_OF_SECTIONS: Readonly<Record<string, Readonly<Record<string, string
 export function mainTablesOf(tool: string, args: Args, declared: readonly string[]): readonly string[] {
   const sections = [args['sections'] ?? []].flat().flatMap((value) => String(value).split(','));
   const ofSections = sections.map((section) => TABLES_OF_SECTIONS[tool]?.[section] ?? section);
-  const ofFirstSection = ofSections.find((name) => declared.includes(name));
-  return ofFirstSection === undefined ? (MAIN_TABLES[tool]?.(args) ?? []) : [ofFirstSection];
+  const isDeclared = (name: string): boolean => declared.includes(name);
+  const names = sections.length === 0 ? (MAIN_TABLES[tool]?.(args) ?? []) : ofSections.filter(isDeclared).slice(0, 1);
+  // An answer about several guests has no records, but it has a row for each guest.
+  return tool.startsWith('get_guest') && !names.some(isDeclared) ? ['guests'] : names;
 }
