@@ -26,6 +26,7 @@ describe("under HA's automatic rebalancing", () => {
   test.each([
     ['can send it a guest', { 101: elsewhere() }, {}, false],
     ['is off', { 101: elsewhere() }, { options: { crs: { ...ON, 'ha-auto-rebalance': 0 } } }, true],
+    ['is already kept away', { 101: elsewhere() }, { nodes: { n1: { lrm: 'maintenance mode' }, n2: {}, n3: {} } }, true],
     ['is disarmed', { 101: elsewhere() }, { armed: 'disarmed' }, true],
     ['has only an exempt guest', { 101: elsewhere({ haRow: { 'auto-rebalance': 0 } }) }, {}, true],
     ['has only a stopped guest', { 101: elsewhere({ ha: 'stopped', status: 'stopped' }) }, {}, true],

@@ -1,6 +1,7 @@
 /** What an answer says where the API shows only part of the truth. */
 
 import { describe, expect, test } from 'vitest';
+import { replicate } from '../../contract/agreement/planted-faults.ts';
 import { askSmall } from '../../support/ask-small-cluster.ts';
 import { DAY, HOUR, HomeLab, NOW } from '../../support/home-lab.ts';
 import { linesOf, openingOf } from '../../support/read-answer.ts';
@@ -246,6 +247,14 @@ describe('a replica', () => {
     expect([list.summary, guest.summary].map((summary) => summary.includes('mp0'))).toEqual([!!disks, !!disks]);
   });
 
+  test("whose guest's configuration is unread leaves a gap", async () => {
+    const lab = new HomeLab();
+    lab.addGuest(100);
+    replicate(lab);
+    lab.fails = ({ path }) => (path.includes('/qemu/100/') ? { status: 500, reason: 'failed' } : undefined);
+    expect(await dataOf(lab, 'list_replication')).toMatchObject({ jobs: [{ state: 'ok' }], problems: [{ kind: 'upstream' }] });
+  });
+
   test.each([
     ['is stale', container('tank:subvol-100-disk-1', { replicas: { n2: { disable: 1, last_sync: 1e9 } } }), ['PVE-H14']],
     ['lacks a disk', container('tank:subvol-100-disk-1,replicate=0'), ['PVE-G18']],
@@ -295,6 +304,7 @@ test.each([
     { userid: 'ci@pve', enable: 1, expire: ofUser, tokens: [{ tokenid: 'deploy', expire: ofToken }] },
   ];
   expect((await dataOf(lab, 'review_access', { list: 'tokens' })).summary.includes('ci@pve!deploy has expired')).toBe(isNamed);
+  expect((await dataOf(lab, 'review_access', { list: 'users' })).summary.includes('ci@pve has expired')).toBe(ofUser > 0);
 });
 
 test.each([
@@ -315,4 +325,18 @@ test.each([
   const lab = new HomeLab();
   lab.addTask('aptupdate', '', age);
   expect((await lab.ask('list_updates')).text.includes('out of date')).toBe(isDoubted);
+});
+
+test('package lists are doubted if only one of the nodes has refreshed them', async () => {
+  const lab = Object.assign(new HomeLab(), { nodes: ['pve1', 'pve2'] });
+  lab.addTask('aptupdate', '', HOUR);
+  expect((await lab.ask('list_updates')).text).toContain('out of date');
+});
+
+test("another user's start of an HA guest isn't laid on HA", async () => {
+  const lab = new HomeLab();
+  lab.addGuest(100, { row: { hastate: 'started' } });
+  lab.addTask('qmstart', 100, HOUR);
+  for (const task of lab.tasks) Object.assign(task, { user: 'ann@pve', upid: task.upid.replace('root@pam', 'ann@pve') });
+  expect((await dataOf(lab, 'list_recent_tasks', { vmid: 100 })).summary).toContain(' by ann@pve');
 });

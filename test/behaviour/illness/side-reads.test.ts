@@ -4,6 +4,7 @@ import { ApiError } from '../../../src/api/errors.ts';
 import { CHECK } from '../../../src/findings/check-ids.ts';
 import { healthChecks } from '../../../src/health/all-checks.ts';
 import { failedOptionalGaps } from '../../../src/health/run/check-gaps.ts';
+import { askCeph, TIMEOUT } from '../../support/ceph-cluster.ts';
 import { findingsOf } from '../../support/findings-of.ts';
 import { DAY, factsOf, HOUR, NOW, replication } from '../../support/health-facts.ts';
 import { ReportWorld } from '../../support/report-world.ts';
@@ -87,3 +88,11 @@ test.each(['/storage', '/cluster/ceph/status', '/nodes/{node}/ceph/osd'])(
     expect(freeOf(answer, false)).toEqual(freeOf(usual, false));
   },
 );
+
+test.each([
+  ['a healthy Ceph', 'vm', '/nodes/{node}/ceph/pool'],
+  ['an external Ceph', 'far', '/cluster/ceph/status'],
+])('a storage on %s, %s, keeps its free space if %s fails', async (_, storage, endpoint) => {
+  const { rows } = await askCeph({ responses: { [endpoint]: TIMEOUT } }, 'list_storage');
+  expect(rows('storages').find((row) => row.storage === storage).free_bytes).toBeGreaterThan(0);
+});
