@@ -2,11 +2,11 @@ import { createAlarmLookup } from './alarms.ts';
 import { type Answer, type Row, record, rows, time } from './answers.ts';
 import { backupMap } from './backup-map.ts';
 import { orphansPart } from './backups-view.ts';
-import { muted } from './elements.ts';
+import { muted, mutedLine } from './elements.ts';
 import { count } from './format.ts';
 import { answerHeader, drawHeader } from './header.ts';
 import { drawNotes, filterLabels, guestLink, links, part, type ViewContext } from './parts.ts';
-import { backupHeading, groupByVerdict, verdictDetails, verdictWords } from './restore-verdict.ts';
+import { backupHeading, groupByVerdict, hasVerdict, RESTORE_QUESTION, verdictDetails, verdictWords } from './restore-verdict.ts';
 import { andMore } from './table.ts';
 import { type Child, h } from './tree.ts';
 
@@ -17,8 +17,9 @@ const MAX_UNFOLDED_GUESTS = 8;
 export function backupsCard(context: ViewContext, answer: Answer): Child {
   const args = record(answer['asked']);
   const guests = rows(answer, 'guests');
+  const hasVerdicts = guests.some(hasVerdict);
   // With these arguments the rows are a selection, and counting their verdicts would mislead.
-  const isSelection = guests.length < 2 || args['state'] !== undefined || args['cursor'] !== undefined;
+  const isSelection = !hasVerdicts || guests.length < 2 || args['state'] !== undefined || args['cursor'] !== undefined;
   const list = (group: readonly Row[]): Child => [
     group.slice(0, MAX_ROWS).map((row) => guestLine(context, row, time(answer, 'as_of') ?? 0)),
     andMore(group.length - MAX_ROWS),
@@ -32,6 +33,7 @@ export function backupsCard(context: ViewContext, answer: Answer): Child {
       : drawHeader(context, { Answer: { answer } }, backupHeading(answer), filterLabels(args)),
     // The map is unrated: the answer has no findings, and a missing backup may be deliberate.
     !isSelection && h('div.card-map', backupMap(context, guests, createAlarmLookup(undefined))),
+    isSelection && hasVerdicts && mutedLine(RESTORE_QUESTION),
     guests.length <= MAX_UNFOLDED_GUESTS ? list(guests) : byVerdict,
     orphansPart(context, answer),
     drawNotes(answer),

@@ -56,9 +56,14 @@ export function groupWords(row: Row): string | undefined {
   return text(row, 'group') && `${KIND_WORDS.get(kindOf(row))}${doubt}`;
 }
 
-/** Such as `Can't tell: recent backups in doubt`. */
+export function hasVerdict(row: Row): boolean {
+  return text(row, 'can_restore') !== undefined;
+}
+
+/** Such as `Can't tell: recent backups in doubt`. A guest that was only looked up in the jobs has just its group. */
 export function verdictWords(row: Row): string {
-  return [VERDICT_WORDS.get(text(row, 'can_restore')), groupWords(row)].filter(Boolean).join(': ');
+  const [verdict, group] = [VERDICT_WORDS.get(text(row, 'can_restore')), groupWords(row)];
+  return [(hasVerdict(row) || group === undefined) && verdict, group].filter(Boolean).join(': ');
 }
 
 /** The age of the backup that the verdict is about, which needn't be the newest. */
@@ -96,7 +101,7 @@ export function isByLogs(row: Row): boolean {
   return text(row, 'source') === 'task-logs';
 }
 
-/** Counts the verdicts: `16 of 20 guests can be restored; 3 can be restored only partly; can't tell for 1.` */
+/** Counts the verdicts: `17 of 20 guests can be restored; 3 can be restored only partly.` */
 export function backupHeading(answer: Answer): string {
   const guests = rows(answer, 'guests');
   if (guests.length === 0) return `Guests: ${emptyMessage(answer)}.`;
