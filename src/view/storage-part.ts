@@ -66,20 +66,21 @@ export function storagePart(context: ViewContext, replies: Replies, alarms: Alar
 /**
  * Gives a datastore and the storage that leads to it one row, with the figures of the more urgent.
  *
- * Limit: they are matched by their figures, so datastores on one file system keep rows of their own.
+ * Limit: they are matched by their figures, so all keep rows of their own if either has several matches, as with twin servers.
  */
 function joinDatastores(storages: readonly Row[], datastores: readonly Row[]): readonly Row[] {
-  const pairs = storages.map((storage) => {
-    const usedPercent = number(storage, 'used_pct') ?? Number.NaN;
-    const isAlike = (row: Row): boolean =>
-      row['total_bytes'] === storage['total_bytes'] && Math.abs((number(row, 'used_pct') ?? 0) - usedPercent) < 1;
-    const alike = storage['type'] === 'pbs' ? datastores.filter(isAlike) : [];
-    return { storage, datastore: alike.length === 1 ? alike[0] : undefined };
-  });
-  const joined = pairs.map(({ storage, datastore = storage }) =>
-    byUrgency(storage, datastore) <= 0 ? { ...datastore, ...storage } : { ...storage, ...datastore },
+  const matches = storages.flatMap((storage) =>
+    datastores.filter((row) => isAlike(storage, row)).map((row) => [storage, row] as const),
   );
-  return [...joined, ...datastores.filter((row) => !pairs.some(({ datastore }) => datastore === row))];
+  const matched = matches.flat();
+  const pairs = matches.filter((pair) => pair.every((row) => matched.indexOf(row) === matched.lastIndexOf(row)));
+  const joined = pairs.map(([a, b]) => (byUrgency(a, b) <= 0 ? { ...b, ...a } : { ...a, ...b }));
+  return [...joined, ...[...storages, ...datastores].filter((row) => !pairs.flat().includes(row))];
+}
+
+function isAlike(storage: Row, datastore: Row): boolean {
+  const difference = (number(storage, 'used_pct') ?? Number.NaN) - (number(datastore, 'used_pct') ?? 0);
+  return storage['type'] === 'pbs' && storage['total_bytes'] === datastore['total_bytes'] && Math.abs(difference) < 1;
 }
 
 function byUrgency(a: Row, b: Row): number {
