@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
-import { columns, drawnAt, LIVE_PAGE, lineOf, visible } from '../../test/support/drawn.ts';
+import { columns, daysIn, drawnAt, LIVE_PAGE, lineOf, visible } from '../../test/support/drawn.ts';
+import { createAlarmLookup } from './alarms.ts';
+import { backupsPart } from './backup-map.ts';
 import { type Child, toHtml, toText } from './tree.ts';
 import { viewAt } from './views.ts';
 
@@ -117,4 +119,26 @@ test('failed runs are counted in the title and explained in the legend, and an o
   expect(toHtml(drawn)).toContain('class="swatch failed"');
   const groups = visible(drawn, 'tr').filter(({ attributes }) => attributes['class'] === 'group');
   expect(groups.map(toText)).toEqual(['Yes: backups overdue 1', 'Yes: fresh, but a run failed 1', 'Yes: fresh 1']);
+});
+
+test('a guest that can be restored only partly has marked days, whatever its group', () => {
+  const drawn = drawnAt('backups', {
+    Backups: { guests: columns({ ...FRESH, vmid: 100, can_restore: 'partly', group: 'old' }) },
+  });
+  expect(daysIn(lineOf(drawn, 100)).map(({ classes }) => classes.includes('incomplete'))).toEqual([true, true]);
+});
+
+test('the legend says that the grey mark of a day in doubt raises no alarm', () => {
+  const drawn = drawnAt('backups', { Backups: { guests: columns({ ...FRESH, vmid: 100, days_verified: 'dv' }) } });
+  expect(toText(drawn)).toContain('grey marks raise no alarm');
+});
+
+test.each([
+  [['failed'], 'failed'],
+  [['failed', 'lacks scsi1'], 'failed; the calendar of backups has their other catches'],
+])('guests with one error share a row of the overview, which hides no other catch: %j', (catches, words) => {
+  const failed = { ...FRESH, failure: 'failed' };
+  const Backups = { guests: columns({ ...failed, vmid: 100, catches: ['failed'] }, { ...failed, vmid: 101, catches }) };
+  const drawn = backupsPart(LIVE_PAGE, { answer: Backups }, undefined, createAlarmLookup(undefined));
+  expect(visible(drawn, 'td').map(toText)).toEqual([`Yes: fresh, but a run failed ${words}`]);
 });

@@ -104,3 +104,12 @@ test.each([
   const drawn = drawnAt('metrics/node/pve1', { Metrics: METRICS, Tasks: { coverage: 'complete', runs } });
   expect(toText(visible(drawn, 'b').at(-1))).toBe(words);
 });
+
+test("a guest's memory has no share in its readouts, because it can exceed its limit", () => {
+  const Metrics = {
+    sizes: columns({ series: 'mem', limit_bytes: 2 ** 30 }),
+    points: columns({ time: '2027-01-15T11:00:00Z', mem_bytes: 2 ** 31 }, { time: '2027-01-15T11:30:00Z', mem_bytes: 2 ** 31 }),
+    span: { to: '2027-01-15T12:00:00Z' },
+  };
+  expect(readoutsIn(plotsIn(drawnAt('metrics/guest/100', { Metrics }))[0])[0][1]).toMatch(/ · 2 GiB$/);
+});

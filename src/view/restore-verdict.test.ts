@@ -25,6 +25,7 @@ test.each([
   [{ can_restore: 'unknown', group: 'doubtful', state: 'covered', today: 'fresh' }, "Can't tell: recent backups in doubt"],
   [{ ...YES, failure: 'last run failed' }, 'Yes: fresh, but a run failed'],
   [{ can_restore: 'yes', state: 'template', today: 'old' }, 'Yes'],
+  [{ ...UNKNOWN, group: 'old', in_doubt: true }, "Can't tell: backups overdue, and in doubt"],
   [{ vmid: 100 }, 'Not checked'],
 ])('the words follow the verdict and the group alone: %j', (row, words) => {
   expect(verdictWords(row)).toBe(words);

@@ -4,7 +4,7 @@ import { task } from '../../../test/support/health-facts.ts';
 import { listedSince } from '../../../test/support/last-runs.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import type { GuestResult } from '../../models/backups/history/history.ts';
-import { statusByDay } from './by-day.ts';
+import { statusByDay, verificationByDay } from './by-day.ts';
 import { backupProblemReason } from './problem-reason.ts';
 
 const DAY = 86_400;
@@ -71,4 +71,15 @@ test('gives the most specific known reason', () => {
   const volumes = [{ key: 'scsi1', size: 2 ** 37 }];
   const incomplete = guest([], { state: 'incomplete', leftOut: { volumes, data: volumes, loss: 'vital' } });
   expect(backupProblemReason(incomplete, NOW)).toMatchInlineSnapshot(`"its backups lack scsi1 (128 GiB)"`);
+});
+
+test('a day is in doubt only if all its backups are', () => {
+  const copies = [
+    backup(0, { time: night(1), isDoubtful: true }),
+    backup(0, { time: night(0), isDoubtful: true }),
+    backup(0, { time: night(0) + 60 }),
+  ];
+  // The cast leaves out the facts about verification that the letters don't depend on.
+  const safety = { mirrors: [] } as unknown as GuestCoverage['safety'];
+  expect(verificationByDay(guest([], { copies, safety }), NOW)?.slice(-3)).toBe('-dn');
 });
