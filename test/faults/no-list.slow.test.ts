@@ -14,8 +14,10 @@ import { readsOf } from '../support/tool-reads.ts';
 /** The API returns null for a container that isn't running. */
 const MAY_BE_NULL: ReadonlySet<string> = new Set(['/nodes/{node}/lxc/{vmid}/interfaces']);
 
-/** These read the tasks only to spare a guest's agent, and go by its lock without them, so their answers lack nothing. */
-const HAS_FALLBACK: ReadonlySet<string> = new Set(['get_guest_network /cluster/tasks', 'explain_firewall_path /cluster/tasks']);
+/** These read the tasks and replications only to spare a guest's agent, and else go by its lock, so their answers lack nothing. */
+const HAS_FALLBACK: ReadonlySet<string> = new Set(
+  ['get_guest_network', 'explain_firewall_path'].flatMap((tool) => [`${tool} /cluster/tasks`, `${tool} /cluster/replication`]),
+);
 
 /** Without the kernel's ports, the list of interfaces is judged, as on older releases. */
 const ONLY_CONFIRMS = '/nodes/{node}/sdn/zones/{zone}/bridges';

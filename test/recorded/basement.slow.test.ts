@@ -44,14 +44,15 @@ it('every tool except those for Ceph is tested, and its unrecorded requests are 
 function unrecorded(): string[] {
   const historiesOf = (guest: string) => ['day', 'week'].map((span) => `${guest}/rrddata?cf=AVERAGE&timeframe=${span}`);
   const withoutHistory = [
-    ...[302, 303, 305, 340].map((vmid) => `pve1/qemu/${vmid}`),
+    ...[302, 340].map((vmid) => `pve1/qemu/${vmid}`),
     ...[401, 402].map((vmid) => `pve1/lxc/${vmid}`),
-    ...[310, 312].map((vmid) => `pve2/qemu/${vmid}`),
-    'pve2/lxc/405',
+    'pve2/qemu/310',
     'pve3/qemu/330',
   ];
   const ofWholeCluster = [
     ...withoutHistory.flatMap(historiesOf),
+    // The replay serves a stopped guest's week without points.
+    ...['pve1/qemu/303', 'pve1/qemu/305', 'pve2/qemu/312', 'pve2/lxc/405'].map((guest) => historiesOf(guest)[0]),
     // The log of a deletion.
     'pve1/tasks/UPID:pve1:00001F4F:00016C2C:6B237C7E:imgdel:302@vault:root@pam!boot:/log?limit=5000&start=0',
     // The live status and the clock of these VMs.

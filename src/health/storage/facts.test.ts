@@ -26,6 +26,6 @@ test('the history is read of absent storages that take backups or can be detache
   });
   const request = { checks: selectChecks({ check: ['S01'] }), isAboutAll: false };
   const { facts } = await examine(call, { ...scopeOf([]).base, inventory }, request);
-  const absences = ['backups', 'usb'].map((storage) => ({ storage, node: 'n1', isUsual: false, lasted: 0 }));
+  const absences = ['backups', 'usb'].map((storage) => ({ storage, node: 'n1', isUsual: false, isOfNewNode: false, lasted: 0 }));
   expect(facts.absences.data).toEqual(absences);
 });

@@ -128,7 +128,7 @@ describe('explain_firewall_path', () => {
   test('requests are bounded, none go to the offline node, and no secrets are shown', async () => {
     const before = h.demo.requests.length;
     const { stats, text } = await ask({ source: '100', vmid: 101, port: 5432 });
-    expect(stats.requests).toBeLessThanOrEqual(23);
+    expect(stats.requests).toBeLessThanOrEqual(24);
     expect(h.demo.requests.slice(before).every((r) => !r.path.startsWith('/nodes/pve3'))).toBe(true);
     for (const canary of h.demo.canaries) expect(text).not.toContain(canary);
   });

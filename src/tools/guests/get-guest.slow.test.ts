@@ -153,8 +153,8 @@ describe('get_guest', () => {
     const { text, stats } = await h.call('get_guest', { vmid: 100, sections: ['agent'] });
     const { cpus } = worldOf(h.demo).guests.get(100) ?? {};
     expect(recordOf(text, 'guest')).toMatchObject({ clock_offset_from_api_node: '0 s', cpus_online: `${cpus} of ${cpus}` });
-    // The running tasks are read too, to see that no backup is using the agent.
-    expect(stats.requests).toBeLessThanOrEqual(11);
+    // The running tasks and the replication jobs are read too, to see that neither is using the agent.
+    expect(stats.requests).toBeLessThanOrEqual(12);
   });
 
   test('sections=snapshots says whether snapshots and clones are possible', async () => {

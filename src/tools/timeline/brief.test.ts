@@ -69,7 +69,7 @@ test.each([
     level: 'error',
     node,
     what: example,
-    lines: { program: 'kernel', example, vmids: [], names: [], alike: [], count: 1 },
+    lines: { program: 'kernel', example, vmids: [], names: [], alike: [], related: [], count: 1 },
   });
   const leads = Array.from({ length: 22 }, (_, at) =>
     logged('n1', NOW - 3_600 * (at + 1), `part ${at} failed ${'x'.repeat(150)}`),

@@ -385,7 +385,8 @@ test.each([
   ],
   // The jobs choose the backups whose logs are read, and the time gives the nodes' offset.
   ['list_recent_tasks', { state: 'problem' }, ['/cluster/backup', '/cluster/resources', '/nodes/n1/tasks', '/nodes/n1/time']],
-  ['list_replication', {}, ['/cluster/replication', '/cluster/resources', '/nodes/n1/replication']],
+  // The guest's settings show the disks that its job leaves out.
+  ['list_replication', {}, ['/cluster/replication', '/cluster/resources', '/nodes/n1/qemu/100/config', '/nodes/n1/replication']],
   ['list_node_network', { node: 'n1' }, ['/cluster/resources', '/nodes/n1/network', '/nodes/n1/sdn/zones/localnetwork/bridges']],
 ])('while nothing is wrong, %s reads nothing but its list', async (tool, args, paths) => {
   const nodes = tool === 'list_replication' ? { n1: {}, n2: {} } : { n1: {} };

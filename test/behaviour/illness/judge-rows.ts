@@ -120,6 +120,8 @@ export function falseRows({ kind, node }: Illness, usual, ill, circumstances: Ci
     if (isOff && (!(section in usual) || SPEAKS_OF_OUTAGE.test(text))) return true;
     // A node that is off doesn't say which of its guests are templates, which some tables leave out.
     if (isOff && node !== undefined && (row.node ?? node) === node && section === 'guests') return true;
+    // In a ranking that is cut short, others move up in place of that node's guests.
+    if (isOff && section === 'guests' && usual.shown !== undefined && ill.guests.length <= usual.guests.length) return true;
     const standsIn = EVIDENCE.includes(section) && usual[section]?.some((old) => !ill[section].some((kept) => isSame(old, kept)));
     return circumstances.hasNewGap && (standsIn || SPEAKS_OF_GAP.test(text));
   }

@@ -22,7 +22,7 @@ export const KNOWN_FAULTS = [
     what: "A failed read takes a guest's clock out of an answer that has no gap.",
     shows: /clock_offset\w+ changes in silence/,
     trials: {
-      'answers on the company': { 'get_guest {"vmid":100,"sections":["agent"]}': ['deadline 12'] },
+      'answers on the company': { 'get_guest {"vmid":100,"sections":["agent"]}': ['deadline 13'] },
     },
   },
 ];
