@@ -37,6 +37,11 @@ export function sparkline(values: Series, width: number, range: { readonly min?:
     .join('');
 }
 
+/** Whether all of a sparkline's blocks have one height. Gaps don't count. */
+export function isFlat(line: string): boolean {
+  return new Set(line.replaceAll(GAP, '')).size <= 1;
+}
+
 /** Summary statistics for a series, in the same unit as its values. If all values are missing, only the counts are set. */
 export interface Digest {
   /** Number of known values. */

@@ -76,7 +76,7 @@ export const TABLE: readonly Row[] = [
       [...HEALTH, /pve2 is not responding, so its 7 guests can't be checked\./],
       [...STATUS, /^pve2 is not responding\. ci-node/, /pve1/],
       // Any node has the history, but only pve2 has the tasks that could explain it.
-      [...HISTORY, /^pve2 is not responding\. .* for guest 124 \(ci-node\) on pve2/],
+      [...HISTORY, /^pve2 is not responding\. For guest 124 \(ci-node\) on pve2/],
       [...GUESTS, ALL_GUESTS],
       // Its guests may use the storage's ISO image.
       [...SHARED, /^pve2 is not responding\. Found \d+ backups/],
@@ -89,7 +89,7 @@ export const TABLE: readonly Row[] = [
     lines: [
       [...GUESTS, ALL_GUESTS],
       [...STATUS_1, /^web-01 \(VM 100\) on pve1 is running/],
-      [...HISTORY, /^pve2 is not responding\. .* for guest 124/],
+      [...HISTORY, /^pve2 is not responding\. For guest 124/],
     ],
   },
   {
@@ -138,7 +138,7 @@ export const TABLE: readonly Row[] = [
     culprit: /pvedaemon on pve1 is not responding/,
     lines: [
       [...OVERVIEW, /is quorate, with 2 of 3 nodes online/],
-      [...HISTORY, /^(?!pve).* for guest 124/],
+      [...HISTORY, /^For guest 124/],
     ],
   },
   {

@@ -13,7 +13,7 @@ describe('with responses recorded from a real 9.2.11 cluster', () => {
   it('HA: groups, rules, a deleted guest and unresponsive managers are shown', async () => {
     const { text } = await ask('readonly', 'get_ha_status');
     expect(text).toMatch(
-      /^pve2 is not responding\. There is no heartbeat from the master on pve1, .*ct:203 .*\n.*vm:105.*vm:7777.*\n## ha\nquorum: yes/,
+      /^pve2 is not responding\. HA manages 5 guests, with 1 started\. There is no heartbeat from the master on pve1, .*ct:203 .*\n.*vm:105.*vm:7777.*\n## ha\nquorum: yes/,
     );
     expect(recordOf(text, 'ha')).toMatchObject({
       placement: 'groups (not migrated to rules yet)',
@@ -52,7 +52,7 @@ describe('with responses recorded from a real 9.2.11 cluster', () => {
   it('metrics: periods without data are gaps, and container pressure values arrive as strings', async () => {
     const node = await ask('readonly', 'get_metrics', { node: 'pve1', timeframe: 'hour' });
     expect(node.text).toMatch(
-      /^[^\n]*node pve1 over the past 13 min\. The measurements have a gap of 3 min\..*11 samples at 1 min intervals/s,
+      /^[^\n]*node pve1 over the past 13 min, [^\n]*\. The measurements have a gap of 3 min\..*11 samples at 1 min intervals/s,
     );
     expect(tableOf(node.text, 'percentages')[0]?.['spark']).toContain('···');
     const guest = await ask('readonly', 'get_metrics', { vmid: 200, timeframe: 'hour', series: 'all' });
@@ -75,7 +75,7 @@ describe('with responses recorded from a real 9.2.11 cluster', () => {
 
   it('Ceph: OSDs without a host and pools without most settings are listed', async () => {
     const { text } = await ask('readonly', 'get_ceph_status');
-    expect(text).toMatch(/^Ceph has OSDs down[^\n]*HEALTH_WARN.*osds: 3 \(2 up.*full: 1\.1%/s);
+    expect(text).toMatch(/^Ceph's status is HEALTH_WARN\. Ceph has OSDs down.*osds: 3 \(2 up.*full: 1\.1%/s);
     expect(tableOf(text, 'pools').map((r) => r['pool'])).toEqual(['vm-pool', '.mgr']);
     const osds = await ask('readonly', 'list_ceph_osds');
     expect(tableOf(osds.text).map((r) => [r['osd'], r['status']])).toEqual([

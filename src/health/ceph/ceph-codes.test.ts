@@ -65,7 +65,9 @@ test.each(['get_ceph_status', 'list_ceph_osds'])('%s says that an OSD that is ou
 });
 
 test('only the flag that holds up a recovery is blamed, and it shares a problem with the OSD that is out', async () => {
-  expect((await askCeph(STALLED, 'get_ceph_status')).answer['summary']).toMatch(/^Flags hold up Ceph's recovery \(nobackfill\)/);
+  expect((await askCeph(STALLED, 'get_ceph_status')).answer['summary']).toMatch(
+    /^Ceph's status is \w+\. Flags hold up Ceph's recovery \(nobackfill\)/,
+  );
   const { findings } = await askCeph(STALLED, 'check_health', { area: 'ceph' });
   expect(findingsOf('E03', { ceph: { ...ceph(), flags: ['noup'] } })[0]?.remark).toContain('ceph osd unset');
   expect(findings.find(({ id }) => id === 'PVE-E08')).toMatchObject({ related: ['PVE-E03'] });
@@ -87,7 +89,9 @@ test('a dead OSD is named before the lack of space that follows from it', async 
     checks: { OSD_NEARFULL: ['1 nearfull osd(s)', 'osd.0 is near full'] },
     osds: { 1: { status: 'down', in: 0 } },
   };
-  expect((await askCeph(cluster, 'get_ceph_status')).answer['summary']).toMatch(/^osd\.1 on n1 is down and out\./);
+  expect((await askCeph(cluster, 'get_ceph_status')).answer['summary']).toMatch(
+    /^Ceph's status is \w+\. osd\.1 on n1 is down and out\./,
+  );
 });
 
 test.each([

@@ -133,7 +133,7 @@ function describeSuccesses(rows: readonly Row[], isBlind: boolean): readonly Sen
   const seesSuccesses = !isBlind && !rows.some(({ way }) => way === WAY.backupServer);
   return [
     loggedIn.length > 0 && `Logged in: ${list(loggedIn)}`,
-    ticketed.length > 0 && `Gave the right password or renewed a session on the web: ${list(ticketed)}`,
+    ticketed.length > 0 && `${list(ticketed)} gave the right password or renewed a session on the web`,
     loggedIn.length + ticketed.length === 0 && seesSuccesses && 'Found no successful login by a user',
   ];
 }

@@ -23,7 +23,7 @@ describe('review_access', () => {
   test.each<[string, RegExp, [string, string, string][]]>([
     [
       'Carla',
-      /^carla@pve can make changes on \/pool\/prod\..*\nThe user is in group operators/,
+      /^carla@pve can make changes on \/pool\/prod\..*\nThe user \(recovery keys only\) is in group operators/,
       [['carla@pve', 'PVEVMAdmin', 'group operators on /pool/prod']],
     ],
     [
@@ -176,7 +176,7 @@ describe('review_access', () => {
     const broken = await openHarness();
     broken.demo.faults.add({ match: '/storage', kind: 'html' });
     expect((await broken.call('review_access', { on: 'old-smb' })).text).toContain("The storage list can't be read");
-    expect((await broken.call('review_access', { on: 'web-01' })).text).toContain('can make changes on /vms/100');
+    expect((await broken.call('review_access', { on: 'web-01' })).text).toContain('can make changes on guest 100 (web-01)');
     await broken.close();
   });
 

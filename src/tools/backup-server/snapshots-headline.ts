@@ -12,6 +12,11 @@ import { type BackupFilters, type FoundBackups, isOneGuest } from './find-backup
 
 const MAX_NAMED_GROUPS = 3;
 
+const MEANINGS: Readonly<Record<string, string>> = {
+  failed: ' (damaged, or failed verification)',
+  uncopied: ' (with no second copy known to be current)',
+};
+
 /** The wording for each bad state of a group, worst first. */
 const PROBLEMS: readonly (readonly [GroupVerdict['state'], (groups: string) => string])[] = [
   ['failed', (groups) => `The newest backup of ${groups} failed verification`],
@@ -34,37 +39,49 @@ export function snapshotLines(backups: FoundBackups, filters: BackupFilters, gap
   const isUnsure = ['stale', 'unfinished'].includes(requestedState) && verdicts.some(({ state }) => state === 'unknown');
   const adjective = `${isUnsure ? 'possibly ' : ''}${requestedState} `;
   const countText = describeCount(backups, `${visiblePrefix(gaps)}${isFiltered ? adjective : ''}`);
-  const caveat = gaps.problems.length > 0 ? ' where they could be read' : '';
+  const caveat = gaps.problems.length > 0 ? ' in what could be read' : '';
   const pagePrefix = totalIfPartial === undefined ? '' : `In this part of ${totalIfPartial} snapshots: `;
-  if (verdicts.length === 0) return { headline: `${pagePrefix}Found ${countText}${caveat}` };
-  if (isFiltered) return { headline: `${pagePrefix}Found ${countText}${caveat}: ${namesOf(verdicts)}` };
+  const owner = filters.name ?? filters.vmid;
+  const place = (filters.datastore ?? filters.namespace) === undefined ? 'on the backup server' : 'in the chosen place';
+  if (verdicts.length === 0)
+    return { headline: `${pagePrefix}Found ${countText}${owner ? ` of ${owner} ${place}` : ''}${caveat}` };
+  if (isFiltered) return { headline: `${pagePrefix}Found ${countText}${MEANINGS[requestedState] ?? ''}: ${namesOf(verdicts)}` };
 
-  const summary = sentences([describeWorstProblem(verdicts), isOneGuest(filters) && usableText(verdicts, now)]);
+  const [worst, next] = describeProblems(verdicts);
+  const summary = sentences([worst, isOneGuest(filters) && usableText(verdicts, now)]);
   const stateCounts = [...groupBy(verdicts, ({ state }) => state)].map(([state, { length }]) => `${length} ${state}`);
   return {
     headline: `${pagePrefix}${summary || `No backups are overdue or known to be damaged${caveat}`}`,
-    subline: `Found ${countText}: ${stateCounts.join(', ')}.`,
+    // The states are those of groups, and would be taken for the snapshots'.
+    subline: sentences(
+      backups.matches === undefined ? [`Found ${countText}: ${stateCounts.join(', ')}`] : [next, `Found ${countText}`],
+    ),
   };
 }
 
-/** Such as `2 stale backup groups`, or `5 failed snapshots in 2 groups`. */
+/** Such as `2 stale backup groups`, or `5 failed snapshots in 2 backup groups`. */
 function describeCount({ verdicts, matches }: FoundBackups, adjectives: string): string {
   const listsOnlyGroups = matches === undefined;
   if (listsOnlyGroups) return counted(verdicts.length, `${adjectives}backup group`);
-  const inGroups = verdicts.length === 0 ? '' : ` in ${counted(verdicts.length, 'group')}`;
+  const inGroups = verdicts.length < 2 ? '' : ` in ${verdicts.length} backup groups`;
   return counted(matches.length, `${adjectives}snapshot`) + inGroups;
 }
 
-function describeWorstProblem(verdicts: readonly GroupVerdict[]): string | undefined {
-  for (const [badState, describe] of PROBLEMS) {
+function describeProblems(verdicts: readonly GroupVerdict[]): readonly string[] {
+  return PROBLEMS.flatMap(([badState, describe]) => {
     const affected = verdicts.filter(({ state }) => state === badState);
-    if (affected.length > 0) return describe(namesOf(affected));
-  }
-  return undefined;
+    return affected.length === 0 ? [] : describe(namesOf(affected));
+  });
 }
 
 function namesOf(verdicts: readonly GroupVerdict[]): string {
-  return inSentence(unique(verdicts.map(({ group }) => `${group.type}/${group.id}`)), 'and', MAX_NAMED_GROUPS);
+  return inSentence(
+    unique(
+      verdicts.map(({ group, name }) => `${group.type}/${group.id}${/^[\w.-]{1,30}$/.test(name ?? '') ? ` (${name})` : ''}`),
+    ),
+    'and',
+    MAX_NAMED_GROUPS,
+  );
 }
 
 /** Describes the newest usable backup with its place, because the same id can belong to different guests. */

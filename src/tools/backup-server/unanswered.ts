@@ -1,10 +1,8 @@
-/** Words the servers and datastores that failed to respond, so that a headline begins with them and not with an all-clear. */
+/** Words the servers and datastores that failed to respond. */
 
-import { sentences } from '../../answer/summary.ts';
 import { inSentence } from '../../answer/units.ts';
 import { isNotApplicable } from '../../api/attempt.ts';
 import type { Gaps, ReadProblem } from '../../api/reading.ts';
-import { capitalise } from '../../util/words/capitalise.ts';
 
 const MAX_NAMED = 3;
 
@@ -30,9 +28,4 @@ export function unansweredClauses({ problems }: Pick<Gaps, 'problems'>, hasSever
 function clauseOf(noun: string, names: ReadonlySet<string>, predicate: string): readonly string[] {
   if (names.size === 0) return [];
   return [`${noun}${names.size === 1 ? '' : 's'} ${inSentence([...names], 'and', MAX_NAMED)} ${predicate}`];
-}
-
-/** Puts the clauses in front of a verdict. */
-export function prefixWithClauses(clauses: readonly string[], verdict: string): string {
-  return sentences([...clauses.map(capitalise), verdict]);
 }

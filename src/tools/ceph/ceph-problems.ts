@@ -71,13 +71,14 @@ export function cephHeadline(map: CephMap, problems: readonly Problem[], { nodes
     ...poolRisks(pools).map(({ pool, text }) => `Pool ${pool} has ${text}`),
     fewMonitors,
   ]);
-  const statusSentence = `Ceph's status is ${status.health}.`;
+  const usage = usageSentence(status);
+  const statusSentence = `Ceph's status is ${status.health}`;
   const withoutProblem = status.health === 'HEALTH_OK' ? 'Ceph is healthy (HEALTH_OK).' : statusSentence;
   return {
     ...opening(
-      worst === undefined ? [withoutProblem] : [worst, statusSentence],
+      worst === undefined ? [withoutProblem] : [statusSentence, worst, usage],
       [status.managerAvailable === false && NO_MANAGER_NOTE, others[0], fewMonitors],
-      [...others, usageSentence(status)],
+      [...others, usage],
     ),
     priority: priorityOf({
       critical: [status.health === 'HEALTH_ERR', status.checks.filter(isSevereCephCheck).length],

@@ -12,7 +12,7 @@ test('a disarmed HA goes ahead of its other problems', async () => {
     match: /\/ha\/status\/current/,
     change: ({ body }) => ({ status: 200, body: String(body).replace('"armed"', '"disarmed"') }),
   });
-  expect((await h.call('get_ha_status')).text).toMatch(/^HA is disarmed and recovers nothing\./);
+  expect((await h.call('get_ha_status')).text).toMatch(/^HA manages [^.]*\. HA is disarmed and recovers nothing\./);
 });
 
 test("a note names the resources whose guest the token can't see", async () => {

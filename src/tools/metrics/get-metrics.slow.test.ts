@@ -20,7 +20,7 @@ describe('get_metrics', () => {
     const { text, stats } = await h.call('get_metrics', { node: 'pve1' });
     expect(stats.requests).toBe(2);
     expect(text).toMatch(
-      /^No unusual change stands out for node pve1 over the past day\.\nCPU averaged 21%.*1439 samples at 1 min intervals/s,
+      /^For node pve1 over the past day, CPU averaged 21%[^\n]*\. No unusual change stands out\.\n.*1439 samples at 1 min intervals/s,
     );
     const node = h.demo.world.nodes.find((n) => n.node === 'pve1');
     const cpu = tableOf(text, 'percentages').find((r) => r['series'] === 'cpu');
@@ -51,7 +51,7 @@ describe('get_metrics', () => {
   test('a gap in the measurements is reported, and does not count as zero', async () => {
     const { text } = await h.call('get_metrics', { node: 'pve2', series: ['cpu'] });
     expect(text).toMatch(
-      /^[^\n]*node pve2 over the past day\. The measurements have a gap of 4[45] min.*139[45] samples at 1 min intervals/s,
+      /^[^\n]*node pve2 over the past day, [^\n]*\. The measurements have a gap of 4[45] min.*139[45] samples at 1 min intervals/s,
     );
     expect(recordOf(text, 'span')['gaps']).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\dZ to .*Z \(4[45] min\)$/);
     const [cpu] = tableOf(text, 'percentages');
@@ -87,7 +87,7 @@ describe('get_metrics', () => {
 
   test('a storage: shows daily growth, and notes if it is local to each node', async () => {
     const shared = await h.call('get_metrics', { storage: 'pbs-main', timeframe: 'month' });
-    expect(shared.text).toMatch(/^.* for storage pbs-main as seen by pve[12]/);
+    expect(shared.text).toMatch(/^For storage pbs-main as seen by pve[12]/);
     const grows = h.demo.world.storages.find((s) => s.storage === 'pbs-main')?.growthPerDay ?? 0;
     const { structured } = await h.call('get_metrics', { storage: 'pbs-main', timeframe: 'month' }, { form: 'structured' });
     const sizes = structured?.['sizes'];

@@ -15,15 +15,15 @@ describe('get_node_status', () => {
   });
   afterAll(() => h.close());
 
-  test('the default sections of a healthy node take 21 requests, plus privilege lookups, and none twice', async () => {
+  test('the default sections of a healthy node take 23 requests, plus privilege lookups, and none twice', async () => {
     const healthy = await openHarness({ demo: await createLocalCluster({ frozenClock: true }, createScene({})) });
     await healthy.call('get_node_status', { node: 'pve1' });
     await healthy.close();
     const { requests } = healthy.demo;
     const asked = requests.filter(({ path }) => !path.startsWith('/access/')).map(({ path, query }) => [path, query]);
-    expect(asked).toHaveLength(21);
+    expect(asked).toHaveLength(23);
     expect(new Set(asked.map((one) => JSON.stringify(one))).size).toBe(asked.length);
-    expect(requests.length).toBeLessThanOrEqual(26);
+    expect(requests.length).toBeLessThanOrEqual(28);
   });
 
   test('the default sections show its figures', async () => {
@@ -37,7 +37,7 @@ describe('get_node_status', () => {
       load: node?.loadavg.map(String).join(', '),
       boot: 'efi',
     });
-    expect(text.split('\n')[0]).toMatch(/^Node pve1 is online\. Disk \/dev\/sdd .*is worn out/);
+    expect(text.split('\n')[0]).toMatch(/^Node pve1 is online, up .* memory \(83%; .*\)\. Disk \/dev\/sdd .*is worn out/);
   });
 
   test('sections=backup_defaults shows the backup defaults, with nested settings on one line', async () => {

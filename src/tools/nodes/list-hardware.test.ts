@@ -58,7 +58,7 @@ describe('list_hardware', () => {
     ]);
     expect(text).toContain('needs VM.Config.Options on /vms/200');
     expect(text.split('\n')[0]).toMatchInlineSnapshot(
-      `"Guests 101 (db-primary.demo.example) and 112 (opnsense) use 6 devices or host folders (1 guest not checked). This token can't see container settings."`,
+      `"Guests 101 (db-primary.demo.example) and 112 (opnsense) use devices or host folders (1 guest not checked). This token can't see container settings."`,
     );
   });
 

@@ -26,7 +26,7 @@ describe('list_node_disks', () => {
     expect(text.split('\n').slice(0, 2)).toMatchInlineSnapshot(
       `
       [
-        "ZFS pool tank on pve1 is degraded.",
+        "ZFS pool tank on pve1 is degraded and has faults on /dev/sdb.",
         "Also, thin pool pve/data on pve1 has used 96% of its metadata. SMART wasn't read, because that may wake disks (health=true reads it).",
       ]
     `,
@@ -61,7 +61,7 @@ describe('list_node_disks', () => {
     expect(text.split('\n').slice(0, 2)).toMatchInlineSnapshot(
       `
       [
-        "ZFS pool tank on pve1 is degraded. Couldn't check pve3 (offline).",
+        "ZFS pool tank on pve1 is degraded and has faults on /dev/sdb. Couldn't check pve3 (offline).",
         "Also, /dev/sdb on pve1 is failing and /dev/sdd on pve1 is 96% worn. The health of 1 disk is unknown.",
       ]
     `,

@@ -16,7 +16,7 @@ import { readDns, readNodeClock, readNodeStatus, readSubscription } from '../../
 import { unique } from '../../util/collections/unique.ts';
 import { subscriptionRecord } from './node-records.ts';
 
-export const UNKNOWN = 'unknown';
+const UNKNOWN = 'unknown';
 
 /** @param names the columns that were asked for */
 export async function readNodeColumns(call: Call, inventory: Inventory, names: readonly string[]) {

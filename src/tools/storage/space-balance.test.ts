@@ -6,7 +6,7 @@ import { GIB } from '../../../test/support/small-cluster.ts';
 /** Returns the GiB that the answer can't explain within the storage, and those outside it. */
 async function balanceOf(lab: HomeLab, args) {
   const { text } = await lab.ask('list_storage_content', args);
-  const [inside, outside] = [/so (\d+)\S* GiB is unexplained/, /About (\d+) GiB/].map(
+  const [inside, outside] = [/The unexplained (\d+)\S* GiB/, /About (\d+) GiB/].map(
     (pattern) => Number(pattern.exec(text)?.[1]) || undefined,
   );
   expect(linesOf(text, 'Next').some((step) => step.startsWith('get_metrics'))).toBe((inside ?? outside) !== undefined);
@@ -59,7 +59,7 @@ test('the step that runs du says what it costs and what it misses', async () => 
 test.each([
   [1, true],
   [0, false],
-])("with %i backups of hidden size, it says that they can't be added up: %s", async (count, isSaid) => {
+])('with %i backups of hidden size, it says that their sizes are hidden: %s', async (count, isSaid) => {
   const lab = new HomeLab();
   lab.addGuest(100);
   Object.assign(lab.storages[0], { used: 80 * GIB, content: 'iso,backup' });
@@ -72,8 +72,8 @@ test.each([
   lab.responses['/nodes/{node}/storage/{storage}/content'] = [];
   lab.responses['/nodes/{node}/storage/{storage}/prunebackups'] = Array(count).fill(backup);
   const { text } = await lab.ask('list_storage_content', { storage: 'local' });
-  expect(text).toContain('The space may be taken by');
-  expect(text.includes("can't be added up")).toBe(isSaid);
+  expect(text).toContain('The unexplained 80 GiB may be taken by');
+  expect(text.includes('The sizes of its backups are hidden')).toBe(isSaid);
 });
 
 test("a full pool's finding says how much lies outside its storages", async () => {

@@ -188,7 +188,7 @@ async function expectLimitsAndStates(world, rows, summary) {
     if (present.max_age_s !== undefined) expect(max_age_s).toBe(present.max_age_s);
   }
   const late = rows.filter((row) => row.longest_gap_s > row.max_age_s).map(({ vmid }) => vmid);
-  const named = /^Guests? (.*?) went longer/.exec(summary)?.[1].match(/\d{3}/g) ?? [];
+  const named = /\. Guests? ([^.]*?) went longer/.exec(summary)?.[1].match(/\d{3}/g) ?? [];
   expect(named.map(Number)).toEqual(late.sort().slice(0, 4));
   expect(summary).not.toContain('%');
 }

@@ -27,11 +27,11 @@ describe.each(NETWORK_CALLS)('%s', (tool, args) => {
     ['bond0', (lab) => useBond(lab, 'eno7 eno8')],
     ['link_down', (lab) => connect(lab, 'vmbr0,link_down=1')],
     ['zone lan', (lab) => useVnet(lab, { zone: { status: 'error' } })],
-  ])('leads with what cuts the guest off (%s), and still gives its address', async (culprit, plant) => {
+  ])('line 1 says what cuts the guest off (%s), and the opening gives its address', async (culprit, plant) => {
     const { text } = await ask(plant);
     const [headline, subline] = text.split('\n');
     expect(headline).toContain(culprit);
-    expect(subline).toContain('10.0.0.100');
+    expect(headline + subline).toContain('10.0.0.100');
     expect(linesOf(text, 'Next').join()).toContain('check_health check=');
   });
 
@@ -197,7 +197,8 @@ describe.each(NETWORK_CALLS)('%s', (tool, args) => {
       Object.assign(lab.guests[0].config, { ide2: 'tank:vm-100-cloudinit,media=cdrom', ipconfig0: 'ip=10.0.0.11/24' });
     });
     expect(rows(answer.viewData, 'findings')).toMatchObject([{ severity: 'critical' }]);
-    expect(answer.text.split('\n')[1]).toContain('10.0.0.100');
+    expect(headlineOf(answer.text)).toContain('10.0.0.11');
+    expect(answer.text.split('\n', 2).join()).toContain('10.0.0.100');
   });
 
   test('runs no checks for a template', async () => {

@@ -389,7 +389,7 @@ test("a running VM's headline says that a lost image matters only at its next st
   giveTasks(VM);
   const text = await textOf(VM);
   expect(tableOf(text, 'findings')).toContainEqual(expect.objectContaining({ id: 'PVE-G30' }));
-  expect(headlineOf(text)).toContain('stopped');
+  expect(headlineOf(text)).toContain('once it stops');
   reset();
   configure(VM, HEALTHY_VM);
   giveTasks(VM);

@@ -76,7 +76,7 @@ test.each([
   ],
   ['get_guest', { vmid: 104, sections: ['migration'] }, /can't migrate: HA has frozen it\.\n(?!In the way)/, mill],
   ['get_guest_status', { vmid: 100 }, /7% of its CPUs\.\n.*100% is the host's view/, shed],
-  ['get_node_status', { node: 'hv2' }, /in maintenance mode\. .*out of quorum\.\n(?!.*mon\.hv2)/, barn],
+  ['get_node_status', { node: 'hv2' }, /in maintenance mode, up .*out of quorum\.\n(?!.*mon\.hv2)/, barn],
   ['get_node_status', { node: 'mill3' }, /pve-ha-lrm is down on mill3\.\n(?!.*LRM)/, mill],
   ['list_recent_tasks', {}, /^Found 275 tasks from the last \d+ d: .*443\]\)\.\n## /, office],
   ['list_node_disks', { node: 'mill1' }, /^Proxmox VE lists no physical disks on mill1,/, mill],

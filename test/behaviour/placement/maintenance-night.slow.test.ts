@@ -130,7 +130,9 @@ describe('a shutdown that waits', () => {
       '/nodes/n1/services': [STOPPING_LRM, ...FOR_SHUTDOWN, ...stopped('pvestatd')],
       ...changed(cluster, '/cluster/resources', (row) => row.type === 'node' && row.node === 'n1' && { status: 'unknown' }),
     };
-    expect((await ask(cluster, tool, args, responses)).summary).toMatch(/^(Node n1 is online\. It|Node n1) is shutting down/);
+    expect((await ask(cluster, tool, args, responses)).summary).toMatch(
+      /^(Node n1 is online\. It|HA manages [^.]*\. Node n1) is shutting down/,
+    );
   });
 
   test.each([

@@ -34,7 +34,7 @@ test("a daemon's crash leads, and an error has one row however often it is summe
 test("HA's second line is short, and the rest is kept", async () => {
   const [headline, subline = '', ...rest] = await linesOfRecorded('barn', 'get_ha_status');
   expect(headline).toBe(
-    'HA has given up on vm:105 (error state). Node hv3 was fenced 21 min ago, after it lost corosync links and quorum, and its watchdog expired.',
+    'HA manages 8 guests, with 7 started. HA has given up on vm:105 (error state). Node hv3 was fenced 21 min ago, after it lost corosync links and quorum, and its watchdog expired.',
   );
   expect(subline.length).toBeLessThan(240);
   expect(rest.join('\n')).toContain('If hv1 or hv3 fails, Ceph stops');
@@ -49,5 +49,5 @@ test("a journal's first line says whether its lines report trouble", async () =>
 
 test('a gap in the history leaves room for the verdict', async () => {
   const [headline] = await linesOfRecorded('barn', 'get_metrics', { vmid: 101, timeframe: 'hour' });
-  expect(headline).toMatch(/^No unusual change stands out .* have a gap of 2 min\.$/);
+  expect(headline).toMatch(/\. No unusual change stands out\. .* have a gap of 2 min\.$/);
 });

@@ -50,7 +50,7 @@ describe('a guest that is listed under a node which is no member', () => {
   test("is named by list_backup_jobs, and isn't blamed on its job's storage", async () => {
     const lab = labWithLeftovers();
     lab.storages.find(({ storage }) => storage === 'pbs').nodes = 'pve1,pve2';
-    expect((await lab.ask('list_backup_jobs')).text).toMatch(/^No job can back up 101,/);
+    expect((await lab.ask('list_backup_jobs')).text).toMatch(/^1 backup job is enabled \(.*\)\. No job can back up 101,/);
     expect(await findingsOf(lab, 'B04')).toEqual([]);
   });
 

@@ -39,5 +39,5 @@ test("a job's unknown setting qualifies the count of guests without a job, and t
     { id: 'j', schedule: '02:00', storage: 'pbs-main', all: 1, 'skip-tag': 'web' },
   ]);
   expect((await h.call('check_backup_coverage', { vmid: 100 })).text).toContain('skip-tag');
-  expect((await h.call('list_backup_jobs')).text).toMatch(/^Can't tell/);
+  expect((await h.call('list_backup_jobs')).text).toMatch(/^[^\n]*Can't tell whether every guest is in an enabled backup job/);
 });
