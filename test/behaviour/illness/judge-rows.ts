@@ -121,7 +121,11 @@ export function falseRows({ kind, node }: Illness, usual, ill, circumstances: Ci
     // A node that is off doesn't say which of its guests are templates, which some tables leave out.
     if (isOff && node !== undefined && (row.node ?? node) === node && section === 'guests') return true;
     // In a ranking that is cut short, others move up in place of that node's guests.
-    if (isOff && section === 'guests' && usual.shown !== undefined && ill.guests.length <= usual.guests.length) return true;
+    if (isOff && section === 'guests' && usual.shown !== undefined) {
+      const displaced = usual.guests.filter((old) => !ill.guests.some(({ vmid }) => vmid === old.vmid));
+      const movedUp = ill.guests.filter((kept) => !usual.guests.some(({ vmid }) => vmid === kept.vmid));
+      if (node !== undefined && movedUp.length <= displaced.length && displaced.every((old) => old.node === node)) return true;
+    }
     const standsIn = EVIDENCE.includes(section) && usual[section]?.some((old) => !ill[section].some((kept) => isSame(old, kept)));
     return circumstances.hasNewGap && (standsIn || SPEAKS_OF_GAP.test(text));
   }
