@@ -72,7 +72,7 @@ test.each([
   lab.responses['/nodes/{node}/storage/{storage}/content'] = [];
   lab.responses['/nodes/{node}/storage/{storage}/prunebackups'] = Array(count).fill(backup);
   const { text } = await lab.ask('list_storage_content', { storage: 'local' });
-  expect(text).toContain('The unexplained 80 GiB may be taken by');
+  expect(text).toContain('The unexplained 80 GiB or more may be taken by');
   expect(text.includes('The sizes of its backups are hidden')).toBe(isSaid);
 });
 

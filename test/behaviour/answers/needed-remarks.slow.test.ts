@@ -26,6 +26,14 @@ test.each([
 });
 
 test.each([
+  [100, 'is healthy'],
+  [104, 'has an old backup'],
+  [103, 'has another problem'],
+])('get_guest %i, which %s, says that details of backups are hidden', async (vmid) => {
+  expect(await ask(troubledLab(), 'get_guest', { vmid })).toContain('backup sizes and verification');
+});
+
+test.each([
   ['check_backup_coverage', {}, 'usb0', false],
   ['check_backup_coverage', { vmid: 103 }, 'usb0', true],
   ['get_guest', { vmid: 103 }, 'usb0', true],
@@ -172,9 +180,9 @@ test("get_node_status gives the guests' memory only if it sees all guests", asyn
   const lab = new HomeLab();
   lab.addGuest(100, { type: 'lxc' });
   lab.memory.arc = 8 * GIB;
-  expect(await ask(lab, 'get_node_status')).toContain('(guests 1 GiB, ZFS cache 8 GiB)');
+  expect(await ask(lab, 'get_node_status')).toContain('(16%; guests 1 GiB, ZFS cache 8 GiB)');
   lab.privileges = lab.privileges.filter((name) => name !== 'VM.Audit');
-  expect(await ask(lab, 'get_node_status')).toContain('memory (ZFS cache 8 GiB)');
+  expect(await ask(lab, 'get_node_status')).toContain('memory (16%; ZFS cache 8 GiB)');
 });
 
 test('list_updates says that all nodes run a version only if it has read all', async () => {
