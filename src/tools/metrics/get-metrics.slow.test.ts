@@ -56,7 +56,8 @@ describe('get_metrics', () => {
     expect(recordOf(text, 'span')['gaps']).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\dZ to .*Z \(4[45] min\)$/);
     const [cpu] = tableOf(text, 'percentages');
     expect(Number.parseFloat(cpu?.['min'] ?? '')).toBeGreaterThan(1);
-    expect(cpu?.['missing']).toMatch(/^3/);
+    const { structured } = await h.call('get_metrics', { node: 'pve2', series: ['cpu'] }, { form: 'structured' });
+    expect(structured.percentages[0].missing_pct).toBeCloseTo(3, 0);
   });
 
   test('an offline node still has its history, with the date of the last measurement', async () => {
