@@ -11,6 +11,19 @@ import { Skipped } from './dialog.ts';
 import { renewTrust } from './renew-trust.ts';
 import { CLUSTER, SERVER } from './setup-targets.ts';
 
+/** Serves a self-signed certificate with this one name, until the test ends. */
+async function serveCertificateFor(name) {
+  const { cert, private: key } = await generate([{ name: 'commonName', value: name }], {
+    keyType: 'ec',
+    algorithm: 'sha256',
+    extensions: [{ name: 'subjectAltName', altNames: [{ type: 2, value: name }] }],
+  });
+  const server = createTlsServer({ cert, key }).listen(0, '127.0.0.1');
+  onTestFinished(() => server.close());
+  await once(server, 'listening');
+  return { cert, server };
+}
+
 test("the defaults lead past a proposed backup server that can't be reached", async () => {
   const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
   onTestFinished(() => server.close());
@@ -25,14 +38,7 @@ test("the defaults lead past a proposed backup server that can't be reached", as
 });
 
 test("asks for another URL if the user wants none of the certificate's names", async () => {
-  const { cert, private: key } = await generate([{ name: 'commonName', value: 'pbs1' }], {
-    keyType: 'ec',
-    algorithm: 'sha256',
-    extensions: [{ name: 'subjectAltName', altNames: [{ type: 2, value: 'pbs1' }] }],
-  });
-  const server = createTlsServer({ cert, key }).listen(0, '127.0.0.1');
-  onTestFinished(() => server.close());
-  await once(server, 'listening');
+  const { cert, server } = await serveCertificateFor('pbs1');
   const caFile = join(mkdtempSync(join(tmpdir(), 'ca-')), 'ca.pem');
   writeFileSync(caFile, cert);
   const texts = [`https://127.0.0.1:${server.address().port}`, caFile];
@@ -89,14 +95,7 @@ test.each([
   ['this machine trusts', true, 1],
   ['is self-signed', false, 0],
 ])('warns that a pin will end if a certificate which %s has another name: %s', async (_, isTrusted, warnings) => {
-  const { cert, private: key } = await generate([{ name: 'commonName', value: 'pve1.example' }], {
-    keyType: 'ec',
-    algorithm: 'sha256',
-    extensions: [{ name: 'subjectAltName', altNames: [{ type: 2, value: 'pve1.example' }] }],
-  });
-  const server = createTlsServer({ cert, key }).listen(0, '127.0.0.1');
-  onTestFinished(() => server.close());
-  await once(server, 'listening');
+  const { cert, server } = await serveCertificateFor('pve1.example');
   // Stands in for the machine's list of authorities.
   const { createSecureContext } = tls;
   const trust = vi
